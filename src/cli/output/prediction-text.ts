@@ -23,6 +23,7 @@ export function formatWhatIfPrediction(prediction: FaultImpactPrediction, paint:
     ...failuresBesidesSplitBrain(drill).map((failure) => paint.bad(failure)),
     '',
     ...packageTable(prediction, paint),
+    ...deadServiceText(prediction, paint),
     ...electionText(prediction, paint),
     ...addressTable(prediction, paint),
     ...splitBrainText(prediction, paint),
@@ -48,6 +49,14 @@ function packageTable({ packages, rehearsals }: FaultImpactPrediction, paint: Co
     rows,
     paint.dim,
   );
+}
+
+function deadServiceText({ packages }: FaultImpactPrediction, paint: Colorizer): string[] {
+  return packages
+    .filter(({ onDeadService }) => onDeadService)
+    .map(({ package: name }) =>
+      paint.bad(`Package ${name} is down although its address answers, because the service has failed on its node.`),
+    );
 }
 
 function electionText({ packages }: FaultImpactPrediction, paint: Colorizer): string[] {

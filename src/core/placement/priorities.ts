@@ -66,7 +66,7 @@ export function priorityLead(snapshot: Nodes, pkg: Package, by: string, node: st
 }
 
 /** A check of a file or an interface says nothing about the service itself. */
-function testsService({ target, preference, nodes }: HealthCheck, node: string): boolean {
+export function testsService({ target, preference, nodes }: HealthCheck, node: string): boolean {
   return !preference && target.kind !== 'file' && target.kind !== 'interface' && (nodes?.includes(node) ?? true);
 }
 

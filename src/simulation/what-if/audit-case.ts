@@ -25,6 +25,8 @@ export interface FailureEffect {
    * that this happens at once.
    */
   needsElection?: true;
+  /** It is set if the package ends on a node where its service has failed. */
+  onDeadService?: true;
 }
 
 export interface AuditCaseResult {
@@ -48,7 +50,7 @@ export async function runAuditCase(
 ): Promise<AuditCaseResult> {
   const timedFaults = faults.map((fault) => ({ at: 0, fault }));
   const result = await simulateFaults(situation, timedFaults, { brief: true });
-  const outcome = computeOutcome(situation, result);
+  const outcome = computeOutcome(situation, result, { skipsDeadServices: true });
   const failures = failuresBesidesSplitBrain(result.report);
   return {
     parts: parts.map(({ kind, name, node }) => ({ kind, name, ...(node !== undefined && { node }) })),

@@ -110,6 +110,8 @@ function suggestFix(
     packagesUsingProvider(cluster).some(({ name }) => trials.flatMap(servicesLostIn).includes(name))
   )
     return PROVIDER_FIX;
+  const dead = trials.flatMap(({ effects }) => effects).find(({ onDeadService }) => onDeadService);
+  if (dead) return `Repair ${dead.after!}, where the service of package ${dead.subject} has failed.`;
   const routedFix = routedNetFix(situation, part);
   if (routedFix !== null) return routedFix;
   switch (part.kind) {

@@ -1,9 +1,8 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
-import { parseFault } from '../../../drivers/scenario/scenario.js';
-import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { ScenarioReport } from '../report.js';
+import { deadServiceOutage, serviceFailureTimes } from './dead-service.js';
 import { translatedAddresses } from './routing.js';
 import type { SimulationResult } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
@@ -11,7 +10,7 @@ import type { WhatIfClusterInput } from './situation.js';
 export interface Outage {
   /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
   ms: Ms;
-  /** Whether the address was still unreachable at the end of the run. */
+  /** Whether the outage still lasted at the end of the run. */
   forGood: boolean;
 }
 
@@ -19,6 +18,8 @@ export interface PackageOutcome extends Outage {
   package: string;
   before: string | null;
   after: string | null;
+  /** It is set if the package ends on a node where its service has failed. */
+  onDeadService?: true;
 }
 
 /** The outcome for a stationary address, which is a node's own address. */
@@ -46,7 +47,12 @@ const PROBED_EVERY_MS: Ms = 2;
  */
 const ANSWERED_MS: Ms = 60;
 
-export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }: SimulationResult): SimulationOutcome {
+/** With `skipsDeadServices`, a package whose service had failed before the faults is judged by its addresses alone. */
+export function computeOutcome(
+  situation: WhatIfClusterInput,
+  { report, fromMs }: SimulationResult,
+  { skipsDeadServices = false } = {},
+): SimulationOutcome {
   const { cluster } = situation;
   const floating = floatingAddresses(cluster);
   const stationary = cluster.nodes.flatMap(({ name, nets }) =>
@@ -61,12 +67,18 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
       const outages = own.map((address) =>
         probed.has(address) ? probedOutage(report, address, fromMs) : unprobedOutage(report, address, fromMs),
       );
+      const before = ownerAt(report, own, fromMs);
+      const after = report.holders[name] ?? null;
+      const failedAt = serviceFailureTimes(situation, report, it);
+      if (skipsDeadServices && failedAt.get(before ?? '') === -Infinity) failedAt.clear();
+      outages.push(deadServiceOutage(report, own[0], failedAt, fromMs));
       return {
         package: name,
-        before: ownerAt(report, own, fromMs),
-        after: report.holders[name] ?? null,
-        ms: Math.max(0, ...outages.map(({ ms }) => ms), ...serviceOutagesMs(report, it, own)),
+        before,
+        after,
+        ms: Math.max(...outages.map(({ ms }) => ms)),
         forGood: outages.some(({ forGood }) => forGood),
+        ...(own.length > 0 && failedAt.has(after ?? '') && { onDeadService: true as const }),
       };
     }),
     addresses: stationary
@@ -77,20 +89,6 @@ export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }
       .map(({ address, nodes, fromMs: from, toMs }) => ({ address, nodes, ms: toMs - from })),
     rerouted: reroutedIn(report, fromMs),
   };
-}
-
-/** Returns the time from each failure of the active node's service to the failover. Pings miss it, because the node still answers. */
-function serviceOutagesMs(report: ScenarioReport, { name, checks = [] }: Package, addresses: readonly string[]): Ms[] {
-  return report.timeline.flatMap(({ at, what, text }) => {
-    const fault = what === 'fault' ? parseFault(text) : null;
-    if (fault?.fault !== 'service-off' || fault.package !== name || ownerAt(report, addresses, at) !== fault.node)
-      return [];
-    if (!checks.some(({ weight }, i) => weight === undefined && (fault.nth ?? i + 1) === i + 1)) return [];
-    const next = report.holds.filter(
-      (one) => one.address === addresses[0] && one.node !== fault.node && one.fromMs > at,
-    );
-    return next.length === 0 ? [] : Math.min(...next.map(({ fromMs }) => fromMs)) - at;
-  });
 }
 
 function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outage {

@@ -39,7 +39,7 @@ export interface FaultImpactPrediction {
   /**
    * The result for each package. `after` lists several nodes if the runs ended differently, and null means no node.
    * With `needsElection`, the package stays down until other software elects a new leader, and `after` and `outage`
-   * assume that this happens at once.
+   * assume that this happens at once. With `onDeadService`, it ends on a node where its service has failed.
    */
   packages: {
     package: string;
@@ -47,6 +47,7 @@ export interface FaultImpactPrediction {
     after: (string | null)[];
     outage: OutageRange;
     needsElection?: true;
+    onDeadService?: true;
   }[];
   /** The stationary addresses that became unreachable. */
   addresses: { address: string; node: string; outage: OutageRange }[];
@@ -106,6 +107,7 @@ export async function predictFaultImpact(
       after: [...new Set(outcomes.map((outcome) => outcome.packages[i]!.after))],
       outage: outageRange(outcomes.map((outcome) => outcome.packages[i]!)),
       ...(runs.some(({ elections }) => elections?.includes(name)) && { needsElection: true as const }),
+      ...(outcomes.some(({ packages }) => packages[i]!.onDeadService) && { onDeadService: true as const }),
     })),
     addresses: outcomes[0]!.addresses
       .map(({ address, node: owner }, i) => ({

@@ -21,6 +21,8 @@ export interface FailingCheck {
    * on every replica.
    */
   kind: 'optional' | 'required' | 'leader' | 'weighted';
+  /** It is set for a weighted check that has never passed on the node, and is therefore no evidence of an outage. */
+  isUnverified?: true;
 }
 
 /** The ways in which a cluster differs from a healthy one on which no operator command has been run. */
@@ -218,8 +220,14 @@ function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageSt
 }
 
 function failingWeightedChecksOf({ name, priorities = {} }: PackageStatus): FailingCheck[] {
-  return Object.entries(priorities).flatMap(([node, { failing }]) =>
-    failing.map(({ number }): FailingCheck => ({ node, package: name, nth: number, kind: 'weighted' })),
+  return Object.entries(priorities).flatMap(([node, { failing, isServiceUnverified }]) =>
+    failing.map(({ number }): FailingCheck => ({
+      node,
+      package: name,
+      nth: number,
+      kind: 'weighted',
+      ...(isServiceUnverified && { isUnverified: true }),
+    })),
   );
 }
 

@@ -90,6 +90,7 @@ const CASES: Case[] = [
     faults: ['service-off beta web 1'],
     next: 'beta',
     warning: /would fail over to an unhealthy node/,
+    fix: /Repair beta, where the service/,
   },
   {
     name: 'the standby fails the required check',
@@ -105,6 +106,7 @@ const CASES: Case[] = [
     faults: ['service-off beta web 2', 'service-off gamma web 1'],
     next: 'gamma',
     warning: /would fail over to an unhealthy node.*gamma/,
+    fix: /Repair gamma, where the service/,
   },
   {
     name: 'the standby fails a required check that is slow to notice',

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ScenarioReport } from '../../../src/simulation/report.js';
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
+import type { FailingCheck } from '../../../src/simulation/what-if/situation.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
 const asked = sampleSituation(TWO_SWITCH_CONFIG);
@@ -38,3 +39,42 @@ it.each([
 ] as const)('without a probing client, the outage is derived from address ownership when %s', (_, holds, outage) => {
   expect(packagesWith(holds)).toMatchObject([outage]);
 });
+
+const checked = sampleSituation(TWO_SWITCH_CONFIG, [
+  'nodes: [alpha, beta]',
+  '$&, nodePriorities: { alpha: 150, beta: 100 }, checks: [{ tcp: 80, weight: -5 }, { tcp: 81, weight: -5 }]',
+]);
+const STAYS = [{ address, node: 'alpha', fromMs: 0, toMs: 5000 }];
+const MOVES = [
+  { address, node: 'alpha', fromMs: 0, toMs: 3000 },
+  { address, node: 'beta', fromMs: 3000, toMs: 5000 },
+];
+const failingOn = (node: string, more = {}): FailingCheck[] =>
+  [1, 2].map((nth) => ({ node, package: 'web', nth, kind: 'weighted', ...more }));
+
+it.each([
+  { when: 'the address stays', faults: ['alpha web'], ms: 4000, isDown: true },
+  { when: 'the address moves', faults: ['alpha web'], holds: MOVES, ms: 2000 },
+  { when: 'both services fail', faults: ['alpha web', 'beta web'], holds: MOVES, ms: 4000, isDown: true },
+  { when: 'every weighted check fails', faults: ['alpha web 1', 'alpha web 2'], ms: 4000, isDown: true },
+  { when: 'only one weighted check fails', faults: ['alpha web 1'], ms: 0 },
+  { when: "only the standby's service fails", faults: ['beta web'], ms: 0 },
+  { when: 'the address moves to a failed service', failing: failingOn('beta'), holds: MOVES, ms: 2000, isDown: true },
+  { when: 'the checks have never passed', failing: failingOn('beta', { isUnverified: true }), holds: MOVES, ms: 0 },
+  { when: 'the service had failed before', failing: failingOn('alpha'), ms: 4000, isDown: true },
+  { when: 'an audit finds it failed before', failing: failingOn('alpha'), skipsDeadServices: true, ms: 0 },
+])(
+  'a dead service causes $ms ms of downtime when $when',
+  ({ faults = [], holds = STAYS, failing = [], skipsDeadServices = false, ms, isDown = false }) => {
+    const report = {
+      outages: [],
+      holds,
+      holders: { web: holds.at(-1)!.node },
+      timeline: faults.map((fault) => ({ at: 1000, what: 'fault', text: `service-off ${fault}` })),
+      endedAt: 5000,
+    } as unknown as ScenarioReport;
+    const situation = { ...checked, standing: { ...checked.standing, failingChecks: failing } };
+    const [found] = computeOutcome(situation, { report, fromMs: 1000, differs: [] }, { skipsDeadServices }).packages;
+    expect([found!.ms, found!.forGood, found!.onDeadService ?? false]).toEqual([ms, isDown, isDown]);
+  },
+);

@@ -81,7 +81,9 @@ describe('what-if', () => {
     expect(moved.timeline.map(({ text }) => text).join()).toContain('(check-failed)');
     const failingChecks = [{ node: 'beta', package: 'web', nth: 1, kind: 'optional' } as const];
     const ill = { ...checked, standing: { ...checked.standing, failingChecks } };
-    expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([{ after: ['alpha'] }]);
+    expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([
+      { after: ['alpha'], outage: { forGood: 1 }, onDeadService: true },
+    ]);
     expect(collectAuditWarnings(ill, [])).toContain(
       'A health check of package web is failing on beta, so the package fails over there only as a last resort.',
     );
