@@ -5,6 +5,8 @@ import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js'
 import { withoutGeneratedTiming } from '../setup/pause-tolerance.js';
 import { importKeepalived } from '../setup/keepalived/import.js';
 import { KeepalivedError } from '../setup/keepalived/statement.js';
+import type { ImportAnswer } from '../setup/keepalived/answers.js';
+import { ProgressLine } from '../progress-line.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
@@ -12,7 +14,7 @@ import { escapeControlCharacters } from '../../config/reading/characters.js';
 export default class Import extends GenerateConfigCommand {
   static override summary = 'Convert a keepalived configuration into baton packages';
   static override description =
-    'Each VRRP instance or sync group becomes a package, and settings that cannot be converted are listed. The packages are added to the existing configuration file. If there is none, a new one is generated from this host\'s interfaces, as "baton discover" does. Give the file of every node as NODE=FILE, so that priorities and differing scripts are imported. With one file, the command assumes the other nodes\' settings and says so. Run it on one of the nodes, because it reads the scripts that the files name. The result is only printed unless you use --write.';
+    'Each VRRP instance or sync group becomes a package, and settings that cannot be converted are listed. The packages are added to the existing configuration file. If there is none, a new one is generated from this host\'s interfaces, as "baton discover" does. Give the file of every node as NODE=FILE, so that priorities and differing scripts are imported. With one file, the command assumes the other nodes\' settings and says so. Run it on one of the nodes, because it reads the scripts that the files name. The command then simulates the result, and says whether each address leaves a dead service, whether the last server serves, and whether an operator can move the address. The result is only printed unless you use --write.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf',
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf --write',
@@ -39,7 +41,7 @@ export default class Import extends GenerateConfigCommand {
     }),
   };
 
-  async run(): Promise<GeneratedConfigResult> {
+  async run(): Promise<GeneratedConfigResult & { answers: ImportAnswer[] }> {
     const { argv, flags } = await this.parse(Import);
     try {
       const base: ConfigDraft = existsSync(flags.config)
@@ -50,15 +52,24 @@ export default class Import extends GenerateConfigCommand {
         self: flags.node,
         configIds: flags['config-id'] ?? [],
       });
+      this.assertValid(imported);
+      // Import lazily, so that `--help` and flag errors do not load the simulator.
+      const { simulateImport, formatAnswer } = await import('../setup/keepalived/answers.js');
+      const progress = new ProgressLine();
+      const simulated = await simulateImport(imported, { onProgress: (text) => progress.show(text) }).finally(() =>
+        progress.end(),
+      );
       const notes = [
         ...withNoteOnAddingNicsByHand(base.notes, flags.node),
-        ...imported.notes.map(escapeControlCharacters),
+        ...[...imported.notes, ...simulated.notes].map(escapeControlCharacters),
       ];
-      const mustFix = imported.mustFix.map(escapeControlCharacters);
+      const mustFix = [...imported.mustFix, ...simulated.mustFix].map(escapeControlCharacters);
       const remarks = notes.filter((note) => !mustFix.includes(note));
       const result = this.writeOrPrint({ text: imported.text, notes: remarks }, flags.write ? flags.config : null);
+      const { answers } = simulated;
+      for (const answer of answers) this.logToStderr(`simulated: ${escapeControlCharacters(formatAnswer(answer))}`);
       for (const note of mustFix) this.logToStderr(`must fix: ${note}`);
-      return { ...result, notes, mustFix };
+      return { ...result, notes, mustFix, answers };
     } catch (error) {
       throw error instanceof KeepalivedError
         ? new CommandFailure(escapeControlCharacters(error.message), EXIT.usage)

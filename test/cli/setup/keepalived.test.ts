@@ -166,7 +166,6 @@ test.each([
   ['advert_int 0.1', 'which VRRP version 2 rounds to whole seconds'],
   ['', 'about 3.7s of silence, which became timing.nodeTimeout; without that key, baton fails over after 1s'],
   ['priority 99.5', 'k.conf:5: priority 99.5 was not imported'],
-  ['priority 255\n track_interface { eth1 weight -5 }', 'weights do not change the priority 255'],
   ['virtual_ipaddress { fd00::5/64 }', 'k.conf:5: fd00::5/64 was not imported'],
   ['virtual_routes { default via 10.77.0.254 }', 'k.conf:5: keepalived puts a route before an existing one'],
   ['notify_master /tell master', 'if master is an argument, put the whole command in quotes'],
@@ -200,7 +199,9 @@ test('the command assigns NODE=FILE arguments and --config-id, and baton check a
   const files = [`beta=${folder}/first.conf`, `alpha=${folder}/second.conf`];
   expect(baton('import', '--config-id', 'beta=main', ...files, '--config-id', 'alpha=spare', '--write')).toMatchObject({
     status: 0,
-    stderr: expect.stringMatching(/^note: [^]*\nmust fix: .*\/tell is missing/) as string,
+    stderr: expect.stringMatching(
+      /^note: [^]*\nsimulated: web: Can an operator move it\? .*\nmust fix: .*\/tell is missing/,
+    ) as string,
   });
   expect(parse(readFileSync(config, 'utf8'))).toMatchObject({
     packages: { web: { nodes: ['beta', 'alpha'], hooks: [{ command: ['/tell'], nodes: ['alpha'] }] } },

@@ -7,7 +7,7 @@ import { ConfigEditor } from '../../../config/editor.js';
 import { stripCommentedConfigSamples, type ConfigDraft } from '../draft.js';
 import { thisHost, type ImportHost } from './host.js';
 import type { ImportedMail } from './mail.js';
-import { mergeViews } from './merge.js';
+import { inPreferredOrder, mergeViews } from './merge.js';
 import { noteDependenceOnOtherNodes } from './node-addresses.js';
 import { NodeFile, type ImportContext } from './node-file.js';
 import { translateNodeFile, type PackageView } from './node-packages.js';
@@ -16,13 +16,25 @@ import { readSources, type ImportRequest } from './sources.js';
 import { ImportNotes, KeepalivedError } from './statement.js';
 import { translateTiming } from './timing.js';
 
+export interface ImportedPackage {
+  name: string;
+  /** The position of the instance or sync group in the preferred node's file. */
+  at: string;
+  /** Whether a standby node preempts under keepalived, although the package does not. */
+  losesPreemption: boolean;
+}
+
+export interface KeepalivedImport extends Required<ConfigDraft> {
+  packages: ImportedPackage[];
+}
+
 /** Returns the configuration `text`, which describes `cluster`, with the translated packages added. Throws `KeepalivedError`. */
 export function importKeepalived(
   text: string,
   cluster: Cluster,
   request: ImportRequest,
   host: ImportHost = thisHost,
-): Required<ConfigDraft> {
+): KeepalivedImport {
   const context = { cluster, host: withCachedAnswers(host), notes: new ImportNotes() };
   const sources = readSources(request, context);
   const translated = sources.map((source) => translateNodeFile(new NodeFile(source, context)));
@@ -39,6 +51,7 @@ export function importKeepalived(
     allViews.flatMap(({ masterDownTimes }) => masterDownTimes),
     context,
   );
+  const packages: ImportedPackage[] = [];
   for (const known of pairViews(allViews, context)) {
     const name = packageName(known[0]!);
     if (names.has(name))
@@ -50,6 +63,8 @@ export function importKeepalived(
     if (translated.length > 1) noteMissingNodes(views, context);
     for (const view of views) noteDependenceOnOtherNodes(view, context);
     editor.set(['packages', name], mergeViews(views, context, nodeTimeoutMs));
+    const { at, preempts } = inPreferredOrder(views)[0]!;
+    packages.push({ name, at, losesPreemption: !preempts && views.some((view) => view.preempts) });
   }
   addMailReceivers(
     editor,
@@ -61,7 +76,7 @@ export function importKeepalived(
     notes.push(
       'the file uses quorum: none, so as with keepalived, both nodes may serve if they lose contact (split brain); add an arbiter to prevent this',
     );
-  return { text: editor.text(), notes, mustFix };
+  return { text: editor.text(), notes, mustFix, packages };
 }
 
 function packageName({ name }: PackageView): string {
@@ -89,7 +104,7 @@ function addMailReceivers(editor: ConfigEditor, mails: readonly ImportedMail[], 
 }
 
 /** Many instances usually share a few scripts and users. */
-function withCachedAnswers({ locate, inspect, hasUser }: ImportHost): ImportHost {
+export function withCachedAnswers({ locate, inspect, hasUser }: ImportHost): ImportHost {
   const cached = <T>(ask: (key: string) => T): ((key: string) => T) => {
     const answers = new Map<string, T>();
     return (key) => (answers.has(key) ? answers : answers.set(key, ask(key))).get(key) as T;

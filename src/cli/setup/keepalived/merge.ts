@@ -2,10 +2,13 @@
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
 import { bareAddress } from './pairing.js';
-import { OWNER_PRIORITY } from './protocol.js';
 
 /** A package needs a resource, but an instance may consist of notify scripts alone. */
 const EMPTY_RESOURCE = { name: 'placeholder', exec: { start: '/bin/true', stop: '/bin/true' } };
+
+export function inPreferredOrder(views: readonly PackageView[]): PackageView[] {
+  return [...views].sort((a, b) => b.priority - a.priority || +b.startsAsMaster - +a.startsAsMaster);
+}
 
 /** `nodeTimeoutMs` is the timeout that the import has set, if any. */
 export function mergeViews(
@@ -13,7 +16,7 @@ export function mergeViews(
   context: ImportContext,
   nodeTimeoutMs: number | null,
 ): object {
-  const views = [...unordered].sort((a, b) => b.priority - a.priority || +b.startsAsMaster - +a.startsAsMaster);
+  const views = inPreferredOrder(unordered);
   const first = views[0]!;
   const checks = mergeLists(views, (view) => view.checks);
   const hooks = mergeLists(views, (view) => view.hooks);
@@ -77,21 +80,6 @@ function noteElection(
     notes.add(
       other.at,
       `nopreempt or preempt_delay differs between ${first.node} and ${other.node}, but baton has one setting for a package; it was taken from ${first.node}`,
-    );
-  const swing = (view: PackageView): number[] => view.checks.map(({ weight }) => Number(weight ?? 0));
-  const sum = (weights: number[]): number => weights.reduce((total, weight) => total + weight, 0);
-  const second = views[1];
-  if (!hasWeights || second === undefined) return;
-  const lowest = first.priority + sum(swing(first).filter((it) => it < 0));
-  if (first.priority === OWNER_PRIORITY)
-    notes.add(
-      first.at,
-      `weights do not change the priority 255 of ${first.node}, so a failed weighted check of ${first.name} causes no failover, as with keepalived; to change that, lower the priority in nodePriorities`,
-    );
-  else if (lowest > second.priority + sum(swing(second).filter((it) => it > 0)))
-    notes.add(
-      first.at,
-      `the weights of ${first.name} are too small to outweigh the priorities ${first.priority} and ${second.priority}, so a failed check causes no failover, as with keepalived; to change that, remove the check's weight`,
     );
 }
 

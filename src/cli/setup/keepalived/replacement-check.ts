@@ -3,8 +3,13 @@ import type { NodeFile } from './node-file.js';
 import { nodeWithAddress } from './protocol.js';
 import type { KeepalivedStatement } from './statement.js';
 
+interface ServiceTest {
+  kind: 'http' | 'tcp' | 'process' | 'unit';
+  subject: string;
+}
+
 /** The usual ways in which such a script tests its service, each with the kind of check that tests the same. */
-const TESTS: readonly [kind: 'http' | 'tcp' | 'process' | 'unit', pattern: RegExp][] = [
+const TESTS: readonly [kind: ServiceTest['kind'], pattern: RegExp][] = [
   ['http', /\b(?:curl|wget)\b[^|;\n]*?(https?:\/\/(?:localhost|127\.0\.0\.1)\b[\w:/.?=-]*)/g],
   ['tcp', /\b(?:netstat|ss)\b.*\|\s*e?grep\s+(?:-\w+\s+)*["']?:?(\d+)\b/g],
   [
@@ -16,19 +21,26 @@ const TESTS: readonly [kind: 'http' | 'tcp' | 'process' | 'unit', pattern: RegEx
   ['unit', /\bsystemctl\s+(?:-\S+\s+)*(?:is-active|status)\s+(?:-\S+\s+)*(\w[\w.@-]*)/g],
 ];
 
-/** Returns a check, as YAML, for the service that the script tests. Returns null if no test is recognized. */
-export function checkForScript(text: string): string | null {
+/** Returns how the script tests its service, or null if no test is recognized. */
+export function findServiceTest(text: string): ServiceTest | null {
   const code = text.replace(/(?:^|\s)#.*/gm, '');
   for (const [kind, pattern] of TESTS) {
     const subject = [...code.matchAll(pattern)].map(([, it]) => it!).find((it) => !/^(?:keepalived|grep$)/.test(it));
-    if (subject === undefined) continue;
-    const test =
-      kind === 'unit'
-        ? `command: [/bin/systemctl, is-active, --quiet, ${subject}]`
-        : `${kind}: ${kind === 'http' ? `'${subject}'` : subject}`;
-    return `{ ${test}, required: true }`;
+    if (subject !== undefined) return { kind, subject };
   }
   return null;
+}
+
+/** Returns a check, as YAML, for the service that the script tests. Returns null if no test is recognized. */
+export function checkForScript(text: string): string | null {
+  const found = findServiceTest(text);
+  if (found === null) return null;
+  const { kind, subject } = found;
+  const test =
+    kind === 'unit'
+      ? `command: [/bin/systemctl, is-active, --quiet, ${subject}]`
+      : `${kind}: ${kind === 'http' ? `'${subject}'` : subject}`;
+  return `{ ${test}, required: true }`;
 }
 
 /** Returns a check for the port of a `real_server` that is this node itself, and otherwise null. */

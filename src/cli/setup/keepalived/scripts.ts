@@ -1,6 +1,8 @@
 /** Translates the command line and the user of a check or notify script, and warns of scripts that cannot work under baton. */
+import type { ImportHost } from './host.js';
 import type { NodeFile } from './node-file.js';
 import { checkForRealServer, checkForScript } from './replacement-check.js';
+import { commandsOnLine, readScripts } from './script-text.js';
 import type { KeepalivedStatement } from './statement.js';
 import { splitCommandLine } from './syntax.js';
 
@@ -17,7 +19,6 @@ const STOPS_A_PROGRAM = /\b(?:stop|restart|kill|killall|pkill|killproc|down)\b(?
 const ONLY_PRINTS = /^\s*(?:echo|printf|logger)\b[^|`]*$/;
 /** In dash, which is /bin/sh on Debian, `&>` starts the command in the background, so a check would always pass. */
 const NEEDS_BASH = /\/dev\/(?:tcp|udp)\/|&>|\|&|<<<|<\(|\[\[ /;
-const FILES_TO_INSPECT_MAX = 8;
 
 /** Translates the first argument of `statement`. `owner` is the user and group that the script names, if any. */
 export function translateScript(
@@ -122,19 +123,24 @@ function adviceOnStopping({ keyword }: KeepalivedStatement, check: string | null
   return check === null ? edit : `${edit}, or replace its check with: ${check}`;
 }
 
-/** Reads the command, the scripts that it names, and the scripts that those name. None of them is run. */
+function mentionsOfKeepalived(code: string): string[] {
+  return commandsOnLine(code).filter((it) => NAMES_KEEPALIVED.test(it) && !ONLY_PRINTS.test(it));
+}
+
+export function stopsKeepalived(host: ImportHost, line: string): boolean {
+  const lines = [...readScripts(host, line).values()].flatMap((text) => text.split('\n'));
+  return lines.flatMap(mentionsOfKeepalived).some((it) => STOPS_A_PROGRAM.test(it));
+}
+
 function warnOfDependenceOnKeepalived(
   file: NodeFile,
   statement: KeepalivedStatement,
   line: string,
   check: string | null = null,
 ): void {
-  const { host } = file.context;
-  const texts = new Map([['', `${host.locate(splitCommandLine(line)[0] ?? '')}\n${line}`]]);
-  for (const [path, text] of texts) {
+  for (const [path, text] of readScripts(file.context.host, line)) {
     for (const [i, code] of text.split('\n').entries()) {
-      const commands = code.replace(/(?:^|\s)#.*/, '').split(/;|&&|\|\|/);
-      const mentions = commands.filter((it) => NAMES_KEEPALIVED.test(it) && !ONLY_PRINTS.test(it));
+      const mentions = mentionsOfKeepalived(code);
       const where = path === '' ? 'this command' : `${path}:${i + 1}`;
       if (mentions.some((it) => STOPS_A_PROGRAM.test(it)))
         file.mustFix(
@@ -143,17 +149,6 @@ function warnOfDependenceOnKeepalived(
         );
       else if (mentions.length > 0)
         file.mustFix(statement, `${where} refers to the keepalived process, which no longer manages the virtual IPs`);
-      for (const [named] of commands.join(' ').matchAll(/(?<![\w./-])\/[\w./@+-]+/g)) {
-        if (texts.size > FILES_TO_INSPECT_MAX || texts.has(named) || /^\/(?:proc|sys|dev)\//.test(named)) continue;
-        const inner = host.inspect(named);
-        // A file that a script merely names may be a log or a configuration file.
-        if (inner?.text && (path === '' || inner.isExecutable || named.endsWith('.sh')) && !isSystemScript(named))
-          texts.set(named, inner.text);
-      }
     }
   }
-}
-
-function isSystemScript(path: string): boolean {
-  return /\/init\.d\/|\/sbin\/service$|\.(?:conf|log)$/.test(path);
 }
