@@ -7,7 +7,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import { BUNDLES, scriptOf } from './load.cjs';
+import { BUNDLES, codeCachePath, scriptOf } from './load.cjs';
 
 /** Maps the name of each bundle to its entry point. */
 const ENTRY_POINTS = {
@@ -119,6 +119,6 @@ export function precompile() {
     const script = scriptOf(name);
     // V8 accepts a code cache only under the flags that were set when the cache was stored.
     setFlagsFromString('--lazy');
-    writeFileSync(join(BUNDLES, `${name}.v8`), script.createCachedData());
+    writeFileSync(codeCachePath(name), script.createCachedData());
   }
 }

@@ -17,9 +17,14 @@ function scriptOf(name, cachedData) {
   return new Script(text, { filename, cachedData });
 }
 
+/** V8 accepts a code cache from another architecture and then crashes, so the architecture is part of the name. */
+function codeCachePath(name) {
+  return join(BUNDLES, `${name}.${process.arch}.v8`);
+}
+
 function readCodeCache(name) {
   try {
-    return readFileSync(join(BUNDLES, `${name}.v8`));
+    return readFileSync(codeCachePath(name));
   } catch {
     return undefined;
   }
@@ -32,5 +37,5 @@ function load(name) {
   return bundle.exports;
 }
 
-module.exports = { BUNDLES, load, scriptOf };
+module.exports = { BUNDLES, codeCachePath, load, scriptOf };
 if (require.main === module) load(process.argv[2]);

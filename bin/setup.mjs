@@ -437,8 +437,8 @@ async function compile() {
   if (!inputs.some(isSource)) return false;
   inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.mjs', 'bin/bundle.mjs', 'bin/load.cjs'].map(from));
   const complete = existsSync(from(MANIFEST)) && inputs.every((path) => !isSource(path) || existsSync(outputOf(path)));
-  // The digest includes the V8 version, because a code cache works only with the version that created it.
-  const digest = `${digestOf(inputs)} ${process.versions.v8}`;
+  // The digest includes the V8 version and the architecture, because a code cache works only where it was created.
+  const digest = `${digestOf(inputs)} ${process.versions.v8} ${process.arch}`;
   if (removeStaleOutputs() === 0 && complete && stampMatches(STAMP, digest) && !buildOnly) return false;
   const compiler = from('node_modules/esbuild/lib/main.js');
   if (!existsSync(compiler)) {

@@ -17,9 +17,9 @@ const WRITE_CODE_CACHE = `import('./bin/bundle.mjs').then(({ precompile }) => pr
  */
 const COMPATIBILITY_CHECK = `
 const { readdirSync, readFileSync } = require('node:fs');
-const { BUNDLES, scriptOf } = require('./bin/load.cjs');
+const { BUNDLES, codeCachePath, scriptOf } = require('./bin/load.cjs');
 for (const name of readdirSync(BUNDLES).filter((it) => it.endsWith('.js')).map((it) => it.slice(0, -3)))
-  if (scriptOf(name, readFileSync(BUNDLES + '/' + name + '.v8')).cachedDataRejected) console.log(name + '.v8');
+  if (scriptOf(name, readFileSync(codeCachePath(name))).cachedDataRejected) console.log(codeCachePath(name));
 for (const addon of ['./build/Release/socket.node', './${RAW_SOCKET_PATH}'])
   try { require(addon); } catch (error) { console.log(addon + ': ' + error.message); }`;
 

@@ -18,6 +18,7 @@ import { connectKeeper, type KeeperConnection } from './connection.js';
 import { deviceReleaseCheckCommand, findMountedDevice, programMount } from './mounts.js';
 import {
   parseOutcomeFromKeeperReport,
+  PROGRAM_RECORDS_FOLDER,
   readRecord,
   readRecords,
   recordFirstPass,
@@ -64,7 +65,7 @@ export class KeeperClient {
 
   constructor(options: KeeperOptions) {
     this.#options = options;
-    this.#folder = resolve(options.runDir, 'programs');
+    this.#folder = resolve(options.runDir, PROGRAM_RECORDS_FOLDER);
     this.#records = new Map(readRecords(this.#folder).map((record) => [record.run.id, record]));
   }
 

@@ -11,6 +11,8 @@ import { signalName } from '../agent/signal.js';
 import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 import { parseKeeperRefusal } from '../agent/user.js';
 
+export const PROGRAM_RECORDS_FOLDER = 'programs';
+
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
 

@@ -10,9 +10,11 @@ import { replaceFileSync } from '../../src/config/replace-file.js';
 const FILES = { switch: 'switch.json', ledger: 'ledger.json', boot: 'boot.json' } as const;
 type RecordName = keyof typeof FILES;
 
+export const NETWORK_RECORD_FILES: readonly string[] = Object.values(FILES);
+
 /**
  * Replaces each file atomically, even if the process is killed. Throws `ErrnoException`. No fsync is needed, because
- * the records describe kernel state and the run directory does not survive a reboot.
+ * the records describe kernel state, and are discarded after a reboot.
  */
 export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRecord): void {
   for (const name of Object.keys(FILES) as RecordName[]) {

@@ -74,6 +74,7 @@ export const SO = {
   receiveBufferForce: 33,
   timestampNs: 35,
   memoryInfo: 55,
+  networkCookie: 71,
 } as const;
 /** Options of level `SOL.ip` and `SOL.ipv6`. */
 export const IP_OPTION = { tos: 1, packetInfo: 8, freeBind: 15 } as const;

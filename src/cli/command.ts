@@ -13,7 +13,7 @@ import { FaultError, SimulationError } from '../simulation/what-if/fault-error.j
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
 import { repeatPathFlags } from './output/path-flags.js';
-import { CUTOVER_ADVICE, isKeepalivedRunning } from './setup/start-advice.js';
+import { unusualStartAdvice } from './setup/start-advice.js';
 import { printLines } from './terminal.js';
 
 export { EXIT };
@@ -67,10 +67,13 @@ function isUsageError(error: unknown): error is Errors.CLIError {
   return error instanceof Errors.CLIError && error.oclif.exit === EXIT.usage;
 }
 
-/** Replaces the general advice of an error if it is wrong on a tie-breaker, or beside keepalived. */
+/** Replaces the general advice of an error if it is wrong on a tie-breaker, in a container, or beside keepalived. */
 function fitAdviceToHost(error: Error): string {
   const { message } = error;
-  if (error instanceof NotRunning && isKeepalivedRunning()) return `${error.problem}\n${CUTOVER_ADVICE}`;
+  if (error instanceof NotRunning) {
+    const advice = unusualStartAdvice();
+    if (advice !== null) return `${error.problem}\n${advice}`;
+  }
   const isDefaultFile = error instanceof ClusterFileError && error.file === DEFAULT_PATHS.config.preset;
   if (isDefaultFile && isOnlyTieBreaker())
     return 'this host is a tie-breaker, which needs no configuration file. Run this command on a node.';

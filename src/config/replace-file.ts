@@ -2,6 +2,9 @@
  * Replaces a file atomically, so that a crash at any moment leaves either the complete old file or the complete new
  * one. A symbolic link is followed, even if its target is missing, and the mode, owner and group are kept. The steps
  * are a generator of system calls, so that the same steps can run on libuv's thread pool or block the caller.
+ *
+ * A file that is itself a mount point, as is usual in a container, cannot be replaced. It is overwritten instead, which
+ * is not atomic.
  */
 import fs, { type Stats } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
@@ -57,10 +60,44 @@ function* replacementSteps(named: string, bytes: Buffer, options: ReplaceOptions
   const path = options.ignoreExisting ? named : yield* followLinks(named);
   const before = options.like ?? (options.ignoreExisting ? null : yield* unless<Stats>(['ENOENT'], 'stat', path));
   if (before?.isFile() === false) throw new Error(`${path} is not a regular file`);
+  try {
+    yield* renameOver(path, bytes, before, options);
+  } catch (error) {
+    // The kernel refuses to rename over a mount point, and the directory around that mount may be read-only.
+    const mayBeMounted = ['EBUSY', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '');
+    if (!mayBeMounted || before === null || options.ignoreExisting) throw error;
+    yield* overwrite(path, bytes, before, options);
+  }
+}
+
+function* writeAll(file: unknown, bytes: Buffer, from = 0): Steps<void> {
+  for (let at = from; at < bytes.length;) at += (yield ['write', file, bytes, at, bytes.length - at, at]) as number;
+}
+
+function* overwrite(path: string, bytes: Buffer, before: Stats, { keptBits = 0o7777 }: ReplaceOptions): Steps<void> {
+  const file = yield ['open', path, 'r+'];
+  try {
+    if ((before.mode & 0o7777 & ~keptBits) !== 0) yield ['fchmod', file, before.mode & keptBits];
+    // The file grows first, so that a full disk leaves the old content.
+    try {
+      yield* writeAll(file, bytes, before.size);
+    } catch (error) {
+      yield ['ftruncate', file, before.size];
+      throw error;
+    }
+    yield* writeAll(file, bytes);
+    yield ['ftruncate', file, bytes.length];
+    yield ['fsync', file];
+  } finally {
+    yield ['close', file];
+  }
+}
+
+function* renameOver(path: string, bytes: Buffer, before: Stats | null, options: ReplaceOptions): Steps<void> {
   const temporary = `${path}.new`;
   const file = yield* createTemporary(temporary, options.staleAfterMs);
   try {
-    for (let at = 0; at < bytes.length;) at += (yield ['write', file, bytes, at, bytes.length - at, at]) as number;
+    yield* writeAll(file, bytes);
     if (before !== null) {
       // The group comes first, so that the mode never admits the wrong group. The owner comes last, because changing
       // the mode of another user's file needs CAP_FOWNER, which batond lacks.

@@ -13,7 +13,7 @@
  */
 import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { raiseProcessPriority } from '../../drivers/linux/priority.js';
 import { keepCodeInMemory } from '../../drivers/linux/resident-code.js';
@@ -54,6 +54,7 @@ import { FlightRecorder } from './logging/recorder.js';
 import { MainThreadActionRunner } from './runners.js';
 import { isSystemdService, delayBeforeFailedExit, notifySystemd } from './startup/systemd-notify.js';
 import { createFailoverForecaster } from './engine/shadow-forecast.js';
+import { readBootId, stampRunDirectory } from './startup/boot-stamp.js';
 import { lockStateDirectory } from './startup/state-lock.js';
 import { DaemonThreads } from './engine/threads.js';
 import { StartupError } from '../host/startup-error.js';
@@ -86,14 +87,14 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
 }
 
 /**
- * Runs the preflight checks and locks the state directory, or throws `StartupError`. systemd does not restart the daemon
- * after exit code 2, which is for problems that only an operator can fix, so temporary problems exit with 1.
+ * Runs the preflight checks, locks the state directory and stamps the run directory, or throws `StartupError`. systemd does
+ * not restart the daemon after exit code 2, which is for problems that only an operator can fix, so temporary problems exit with 1.
  */
 async function prepareStartup(options: DaemonOptions): Promise<PreflightResult> {
   try {
     const ready = await preflight(options);
     lockStateDirectory(options.stateDir);
-    return ready;
+    return { ...ready, warnings: [...ready.warnings, ...stampRunDirectory(options.runDir)] };
   } catch (error) {
     if (!(error instanceof StartupError) || !error.mayPass || !isSystemdService()) throw error;
     await delayBeforeFailedExit(error.message.split('\n')[0]!);
@@ -405,13 +406,4 @@ function engineSettings(
 
 function keysById(keys: readonly Uint8Array[]): ClusterKeysById {
   return new Map(keys.map((key) => [keyId(key), key]));
-}
-
-/** Reads the kernel's boot ID. Recordings from the same boot share one clock. */
-function readBootId(): { boot?: string } {
-  try {
-    return { boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() };
-  } catch {
-    return {};
-  }
 }

@@ -8,8 +8,10 @@ import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/soc
 import { setSocketBufferSize } from '../../drivers/linux/socket-buffer.js';
 import { readNicSysctls } from '../../drivers/linux/sysctl.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
+import { TIMING_PROFILES } from '../config/timing.js';
 import { needsSysctls } from '../core/takeover/involvement.js';
 import { NIC_SYSCTLS } from '../core/takeover/settings.js';
+import { detectConfinement, type Confinement } from './container.js';
 
 export interface PrivilegeFinding {
   what: 'capabilities' | 'sockets' | 'buffers' | 'real-time' | 'settings';
@@ -24,22 +26,20 @@ const CAPABILITIES = { CAP_NET_ADMIN: 12, CAP_NET_RAW: 13 };
 const BUFFER_BYTES = 1 << 26;
 
 export function checkProcessPrivileges(cluster: Cluster, self: ClusterNode): PrivilegeFinding[] {
+  const confinement = detectConfinement();
   const lacking = lackingCapabilities();
   if (lacking.length > 0) {
     const text = `batond needs ${lacking.join(' and ')}`;
-    return [
-      {
-        what: 'capabilities',
-        severity: 'error',
-        text,
-        fix: 'run batond as root, or grant those capabilities to its service',
-      },
-    ];
+    const fix =
+      confinement === 'container'
+        ? `start the container as root with: ${lacking.map((name) => `--cap-add ${name.slice('CAP_'.length)}`).join(' ')}`
+        : 'run batond as root, or grant those capabilities to its service';
+    return [{ what: 'capabilities', severity: 'error', text, fix }];
   }
   return [
     ...socketFindings(),
-    ...priorityFindings(),
-    ...(needsSysctls({ cluster, self }) ? settingFindings(self) : []),
+    ...priorityFindings(cluster, confinement),
+    ...(needsSysctls({ cluster, self }) ? settingFindings(self, confinement) : []),
   ];
 }
 
@@ -76,39 +76,48 @@ function socketFindings(): PrivilegeFinding[] {
   return [{ what: 'buffers', severity: 'warning', text, fix }];
 }
 
-function priorityFindings(): PrivilegeFinding[] {
-  if (canUseRealTimeScheduling()) return [];
+const CALM = 'set "timing: calm" in the configuration file';
+const PRIORITY_FIXES: Record<Confinement, string> = {
+  none: `grant CAP_SYS_NICE, or set LimitRTPRIO=50. If neither is possible, ${CALM}`,
+  container: `start the container with --cap-add SYS_NICE. If that is not possible or does not help, ${CALM}`,
+  'user-namespace': `${CALM}, because CAP_SYS_NICE has no effect in an unprivileged container`,
+};
+
+function priorityFindings({ timing }: Cluster, confinement: Confinement): PrivilegeFinding[] {
+  if (timing.nodeTimeoutMs >= TIMING_PROFILES.calm.nodeTimeoutMs || canUseRealTimeScheduling()) return [];
   const text =
     'batond cannot get real-time priority, so on a busy host it may renew its lease too late and briefly stop serving';
-  const fix = 'grant CAP_SYS_NICE or set LimitRTPRIO=50 (neither is available in an unprivileged container)';
-  return [{ what: 'real-time', severity: 'warning', text, fix }];
+  return [{ what: 'real-time', severity: 'warning', text, fix: PRIORITY_FIXES[confinement] }];
 }
 
 /** Finds the sysctls that batond needs to change but cannot write. A sysctl that already has the right value is ignored. */
-function settingFindings({ nets }: ClusterNode): PrivilegeFinding[] {
-  const nics = [...new Set(nets.flatMap(({ primary, standby }) => [primary, ...standby]))];
+function settingFindings({ nets }: ClusterNode, confinement: Confinement): PrivilegeFinding[] {
+  const standbys = nets.flatMap(({ standby }) => standby);
+  const nics = [...new Set([...nets.map(({ primary }) => primary), ...standbys])];
   const wanted = nics.flatMap((nic) => {
+    const sysctls = NIC_SYSCTLS.filter(({ role }) => role === 'both' || standbys.includes(nic));
     const present = readNicSysctls(
       nic,
-      WANTED.map(({ name }) => name),
+      sysctls.map(({ name }) => name),
     );
-    return WANTED.flatMap(({ name, value }) =>
+    return sysctls.flatMap(({ name, value }) =>
       (present[name] ?? value) === value ? [] : [{ path: `net/${name.replace('{nic}', nic)}`, value }],
     );
   });
-  const locked = wanted.filter(({ path }) => !isWritable(`/proc/sys/${path}`));
+  const locked = wanted.filter(({ path }) => !isSysctlWritable(path));
   if (locked.length === 0) return [];
   const text =
     "batond cannot change the interfaces' kernel settings, so one interface may answer ARP requests for another's addresses";
-  const fix = `make /proc/sys/net writable in the container, or run this from the host in the container's network namespace: sysctl -w ${locked.map(({ path, value }) => `${path}=${value}`).join(' ')}`;
+  const where = confinement === 'none' ? 'make /proc/sys/net writable, or run' : 'on the host, run';
+  const command = `sysctl -w ${locked.map(({ path, value }) => `${path}=${value}`).join(' ')}`;
+  const fix = `${where} this in the network namespace of batond at every boot: ${command}`;
   return [{ what: 'settings', severity: 'warning', text, fix }];
 }
 
-const WANTED = NIC_SYSCTLS.filter(({ role }) => role === 'both');
-
-function isWritable(path: string): boolean {
+/** `path` is relative to /proc/sys, which most containers mount read-only. */
+export function isSysctlWritable(path: string): boolean {
   try {
-    accessSync(path, constants.W_OK);
+    accessSync(`/proc/sys/${path}`, constants.W_OK);
     return true;
   } catch {
     return false;

@@ -167,6 +167,12 @@ describe('doctor', () => {
         'note setting: No action is needed. batond changes these sysctl settings when it starts, and restores them when it stops.',
       ],
     ],
+    ['a sysctl that batond could never write', { settings: [{ ...rp, isLocked: true }], daemon: daemon(1) }, []],
+    [
+      'no packet sockets in a container',
+      { packetSockets: false, confinement: 'container' },
+      ["error kernel: Run on the container's host: modprobe af_packet"],
+    ],
     [
       'a sysctl that another program reverted',
       { settings: [rp], daemon: daemon(1) },

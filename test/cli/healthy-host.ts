@@ -24,6 +24,7 @@ export const healthyEvidence: HostFacts = {
   cluster: doctorCluster,
   self: doctorCluster.nodes[0]!,
   host: [healthyNic('eth0', 2), healthyNic('eth1', 3)],
+  confinement: 'none',
   missingTools: [],
   processes: [{ pid: 1, name: 'init', args: [] }],
   settings: [{ nic: 'eth0', role: 'primary', name: 'ipv4/conf/{nic}/arp_ignore', value: '1' }],

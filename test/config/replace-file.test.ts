@@ -88,6 +88,35 @@ describe.each([
     expect([fs.readdirSync(folder), read('file')]).toEqual([['file'], 'old']);
   });
 
+  describe.skipIf(!isRoot)('with a file that is a mount point (needs root)', () => {
+    const mounted = (more = ':'): string[] => {
+      const script = `mount --bind ${folder} ${folder}; mount --bind ${at('file')} ${at('file')}; ${more}; exec "$@"`;
+      return ['unshare', '--mount', 'sh', '-ec', script, '-'];
+    };
+
+    test.each([
+      ['longer', 'much longer', false],
+      ['shorter', 'o', false],
+      ['in a read-only directory', 'old', true],
+    ])('overwrites one that is %s', (_, old, isReadOnly) => {
+      fs.writeFileSync(at('file'), old);
+      replaceUnder(...mounted(isReadOnly ? `mount -o remount,bind,ro ${folder}` : undefined));
+      expect([fs.readdirSync(folder), read('file'), attributes('file').mode]).toEqual([['file'], 'new', 0o660]);
+    });
+
+    test('keeps the old content if the file cannot grow', () => {
+      fs.writeFileSync(at('file'), 'o');
+      const wrapper = mounted(`mount -o remount,bind,ro ${folder}`);
+      expect(() => replaceUnder(...wrapper, 'prlimit', '--fsize=2')).toThrow('EFBIG');
+      expect(read('file')).toBe('o');
+    });
+
+    test('fails if the file is read-only', () => {
+      expect(() => replaceUnder(...mounted(`mount -o remount,bind,ro ${at('file')}`))).toThrow('EROFS');
+      expect([fs.readdirSync(folder), read('file')]).toEqual([['file'], 'old']);
+    });
+  });
+
   test('needs no capability but CAP_CHOWN, which batond.service grants', () => {
     const before = attributes('file');
     replaceUnder(...(isRoot ? ['setpriv', '--bounding-set=-all,+chown', '--inh-caps=-all'] : []));

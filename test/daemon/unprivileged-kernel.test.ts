@@ -1,6 +1,6 @@
 /** Tests batond in a user namespace, where root has privileges only inside the container. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -66,6 +66,7 @@ describe.skipIf(!asRoot)('in an unprivileged container (needs root)', () => {
       $BATON check --host --node alpha; echo "check ended with $?"
       $BATON daemon --node alpha > log & daemon=$!
       for i in $(seq 300); do ip address show eth0 | grep -q 10.77.0.100 && break; sleep 0.1; done
+      $BATON doctor --node alpha > doctor
       ip -br address show eth0; kill $daemon; wait $daemon; echo "batond ended with $?"; cat log`);
       expect(stderr).toBe('');
       expect(stdout).toContain('check ended with 0');
@@ -79,8 +80,45 @@ describe.skipIf(!asRoot)('in an unprivileged container (needs root)', () => {
       // Each sentence appears once in the output of `check` and once in the log.
       for (const sentence of sentences) expect(stdout.split(sentence)).toHaveLength(3);
       expect(stdout).not.toContain('"stack"');
+      const doctor = readFileSync(join(folder, 'doctor'), 'utf8');
+      expect(doctor).toMatch(/real-time priority.*\n.*timing: calm/);
+      expect(doctor).toMatch(/kernel settings.*\n.*sysctl -w .*eth1\/accept_ra=0/);
+      expect(stdout + doctor).not.toMatch(/another program|install the kernel modules \S+ and \S+$/m);
     },
   );
+
+  it('the warning about real-time priority ends with the timing that it recommends', { timeout: TIMEOUT_MS }, () => {
+    const { stdout } = inside(`echo 'timing: calm' >> cluster.yaml; $BATON check --host --node alpha`);
+    expect(stdout).toContain('cannot enlarge its socket buffers');
+    expect(stdout).not.toContain('real-time priority');
+  });
+
+  it(
+    'baton apply saves a file that is a mount point, and refuses while it is read-only',
+    { timeout: TIMEOUT_MS },
+    () => {
+      const { stdout, stderr } = inside(`
+      mount --bind cluster.yaml cluster.yaml; mount -o remount,bind,ro cluster.yaml
+      $BATON daemon --node alpha > log & daemon=$!
+      for i in $(seq 300); do ip address show eth0 | grep -q 10.77.0.100 && break; sleep 0.1; done
+      sed s/0.100/0.101/ cluster.yaml > next.yaml
+      $BATON apply next.yaml --no-rehearsal; echo "read-only: $?"
+      mount -o remount,bind,rw cluster.yaml
+      $BATON apply next.yaml --no-rehearsal; echo "writable: $?"
+      kill $daemon; wait $daemon`);
+      expect(stderr).toMatch(/alpha: \S+cluster.yaml is mounted read-only[^]*nothing was changed/);
+      expect(stdout).toMatch(/^read-only: 1$[^]*^writable: 0$/m);
+      expect(readFileSync(join(folder, 'cluster.yaml'), 'utf8')).toContain('10.77.0.101');
+    },
+  );
+
+  it('batond brings its standby up again in a restarted container that kept /run', { timeout: TIMEOUT_MS }, () => {
+    const script = `
+      ip link set eth1 down
+      $BATON daemon --node alpha > log &
+      for i in $(seq 200); do ip address show eth0 | grep -q 10.77.0.100 && ip link show eth1 | grep -q ,UP && echo up && break; sleep 0.1; done`;
+    expect([inside(script).stdout, inside(script).stdout]).toEqual(['up\n', 'up\n']);
+  });
 
   it.each(['net_admin', 'net_raw'])(
     'batond refuses to start with a short error if it lacks the capability %s',

@@ -72,7 +72,7 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
     const home = join(folder, 'usr/libexec/baton/unpacked');
     const script = `. ${process.cwd()}/packaging/scripts/copies.sh; write_code_cache ${home}`;
     output('sh', '-ec', script);
-    expect(readdirSync(join(home, 'dist/bundles'))).toContain('engine.v8');
+    expect(readdirSync(join(home, 'dist/bundles'))).toContain(`engine.${process.arch}.v8`);
     const scenario = output(join(home, 'bin/node'), join(home, 'bin/baton.js'), 'scenario', 'run', 'cable-pulled');
     expect(scenario).toContain('cable-pulled');
   });

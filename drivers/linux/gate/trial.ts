@@ -4,11 +4,17 @@
  */
 import { json } from 'node:stream/consumers';
 import type { GateConfig } from '../gate-port.js';
+import { NftTransactionError } from '../netlink/batch.js';
 import { monotonicMs } from '../wake-timer.js';
 import { GateTableWriter } from './gatekeeper.js';
 
-/** Each field is the reason for a refusal, or null. */
-export type GateTrialResult = Record<'gate' | 'relays', string | null>;
+/** `gate` and `relays` are the reasons for a refusal, or null. */
+export interface GateTrialResult {
+  gate: string | null;
+  relays: string | null;
+  /** Whether the kernel knows the rules of a relay, but does not permit them here. */
+  areRelaysForbidden?: boolean;
+}
 
 /** These times are long, so that a busy host does not fail the trial. */
 const TOKEN_MS = 10_000;
@@ -21,7 +27,10 @@ try {
   await writer.establish();
   const outcome = await writer.write({ held: config.addresses, leaseEnd: monotonicMs() + LEASE_MS });
   result.gate = !outcome.ok && outcome.why === 'failed' ? outcome.text : await writer.check();
-  await writer.relays.probe().catch(({ message }: Error) => (result.relays = message));
+  await writer.relays.probe().catch((error: Error) => {
+    result.relays = error.message;
+    result.areRelaysForbidden = error instanceof NftTransactionError && error.has('EPERM');
+  });
 } catch (error) {
   result.gate = (error as Error).message;
 }

@@ -17,7 +17,7 @@ import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { diagnoseTieBreakerHost } from '../doctor/tie-breaker-host.js';
-import { CUTOVER_ADVICE, isKeepalivedRunning } from '../setup/start-advice.js';
+import { unusualStartAdvice } from '../setup/start-advice.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
@@ -61,9 +61,7 @@ export default class Doctor extends BatonCommand {
     const served = daemon === null ? [] : serviceStates(daemon.status).filter(({ state }) => state === 'up');
     if (served.length > 0) this.log(servicesSummary(served));
     if (daemon === null) {
-      const start = isKeepalivedRunning()
-        ? CUTOVER_ADVICE
-        : 'To start it now and at every boot, run: systemctl enable --now batond';
+      const start = unusualStartAdvice() ?? 'To start it now and at every boot, run: systemctl enable --now batond';
       this.log(paint.dim(`batond is not running on this host. ${start}`));
     }
     return found;

@@ -1,5 +1,6 @@
 /** Turns the host facts that `baton doctor` collected into diagnoses, each with an exact fix. The functions are pure. */
 import { isRoutedNet } from '../../core/routed.js';
+import { onTheHost } from '../../host/container.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
@@ -17,7 +18,7 @@ import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 import { shellWord } from '../../config/shell-quote.js';
 
-function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): Diagnosis[] {
+function tools({ missingTools, packetSockets, nftables, cluster, confinement }: HostFacts): Diagnosis[] {
   const found = missingTools.map((tool): Diagnosis => {
     const fix = `Run: apt-get install ${REQUIRED_TOOLS[tool as keyof typeof REQUIRED_TOOLS]}`;
     return {
@@ -32,7 +33,7 @@ function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): D
       what: 'kernel',
       severity: 'error',
       text: 'this kernel does not support packet sockets (AF_PACKET), which baton needs to test interfaces',
-      fix: 'Run: modprobe af_packet',
+      fix: `Run${onTheHost(confinement)}: modprobe af_packet`,
     });
   }
   if (!nftables) {
@@ -42,7 +43,7 @@ function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): D
       what: 'kernel',
       severity: usesGate(cluster) ? 'error' : 'note',
       text,
-      fix: 'Run "modprobe nf_tables", or set "fence: lifetime" in the configuration file.',
+      fix: `Run "modprobe nf_tables"${onTheHost(confinement)}, or set "fence: lifetime" in the configuration file.`,
     });
   }
   return found;
@@ -106,12 +107,12 @@ function nics({ cluster, self, host, daemon, vrrpPid }: HostFacts): Diagnosis[] 
 
 /**
  * Checks the sysctls that batond needs. A running daemon sets them itself, so a wrong value then means that another
- * program has changed it.
+ * program has changed it. The sysctls that batond cannot write are reported with its privileges.
  */
 function settings({ settings: present, daemon }: HostFacts): Diagnosis[] {
-  const differing = present.flatMap(({ nic, name, value }) => {
+  const differing = present.flatMap(({ nic, name, value, isLocked }) => {
     const wanted = NIC_SYSCTLS.find((setting) => setting.name === name)?.value;
-    if (value === null || wanted === undefined || value === wanted) return [];
+    if (isLocked || value === null || wanted === undefined || value === wanted) return [];
     const path = name.replace('{nic}', nic);
     return [{ nic, name, path, wanted, is: `is ${value}, not ${wanted}` }];
   });
@@ -244,7 +245,7 @@ function directories({ directories: found }: HostFacts): Diagnosis[] {
 }
 
 /** Reports the problems that appear in the daemon's own status. */
-function fabric({ daemon, cluster }: HostFacts): Diagnosis[] {
+function fabric({ daemon, cluster, confinement }: HostFacts): Diagnosis[] {
   if (!daemon) return [];
   const found: Diagnosis[] = [];
   const { status, lateness } = daemon;
@@ -278,7 +279,7 @@ function fabric({ daemon, cluster }: HostFacts): Diagnosis[] {
       what: 'late',
       severity: 'warning',
       text: `batond has had a scheduling delay of up to ${lateness.maxMs.toFixed(0)} ms, which is more than half the poll interval (${cluster.timing.pollMs} ms). It cannot detect failures while it is delayed`,
-      fix: 'Make sure that batond has CAP_SYS_NICE and reduce the load on this host, or set "timing: calm" in the configuration file.',
+      fix: `${confinement === 'user-namespace' ? 'Reduce' : 'Make sure that batond has CAP_SYS_NICE and reduce'} the load on this host, or set "timing: calm" in the configuration file.`,
     });
   }
   return found;

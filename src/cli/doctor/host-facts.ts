@@ -14,7 +14,8 @@ import { checkFenceAgents, type FenceFinding } from '../../host/quorum/fence-rea
 import { checkPackagePrograms, type ProgramFinding } from '../../host/programs/program-readiness.js';
 import { checkSocketGroup, type UnixGroupProblem } from '../../host/group.js';
 import { checkHeartbeatPort, type UdpPortConflictFinding } from '../../host/network/port-holder.js';
-import { checkPrivilegesIfRoot, type PrivilegeFinding } from '../../host/privileges.js';
+import { checkPrivilegesIfRoot, isSysctlWritable, type PrivilegeFinding } from '../../host/privileges.js';
+import { detectConfinement, type Confinement } from '../../host/container.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
 import { checkNetworkConfigFiles, type NetworkFileFinding } from '../../host/network/network-files.js';
@@ -39,11 +40,12 @@ export interface HostFacts {
   cluster: Cluster;
   self: ClusterNode;
   host: HostNic[];
+  confinement: Confinement;
   /** The programs that baton's commands and test lab need but that are not installed. */
   missingTools: string[];
   processes: HostProcess[];
-  /** The current values of the relevant sysctls. A value is null if the sysctl does not exist. */
-  settings: { nic: string; role: 'primary' | 'standby'; name: string; value: string | null }[];
+  /** The current values of the relevant sysctls. A value is null if the sysctl does not exist. Not even root can write a locked one. */
+  settings: { nic: string; role: 'primary' | 'standby'; name: string; value: string | null; isLocked?: boolean }[];
   /** Maps each NIC whose addresses systemd-networkd removes on carrier loss to the base name of its .network file. */
   networkd: Record<string, string>;
   /** The NICs whose addresses NetworkManager removes on carrier loss. */
@@ -120,6 +122,7 @@ function readSysctls(self: ClusterNode): HostFacts['settings'] {
       role,
       name,
       value: readFileOrNull(`/proc/sys/net/${name.replace('{nic}', nic)}`)?.trim() ?? null,
+      isLocked: process.getuid?.() === 0 && !isSysctlWritable(`net/${name.replace('{nic}', nic)}`),
     })),
   );
 }
@@ -273,6 +276,7 @@ export async function collectHostFacts(
     cluster,
     self,
     host,
+    confinement: detectConfinement(),
     missingTools: Object.keys(REQUIRED_TOOLS).filter((tool) => !isProgramInPath(tool)),
     processes: processes(),
     settings: needsSysctls({ cluster, self }) ? readSysctls(self) : [],

@@ -1,10 +1,18 @@
 /** Says how to start batond. While keepalived moves addresses, `baton cutover` must start it. */
+import { isContainerWithoutSystemd } from '../../host/container.js';
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
 
 export const CUTOVER_ADVICE =
   'keepalived is running, so do not start batond yourself. Once its configuration is imported, run "baton cutover" on its backup and then on its master.';
 
 export const isKeepalivedRunning = (): boolean => listKeepalivedProcesses().some(runsVrrp);
+
+/** Returns how to start batond if the usual systemctl command is wrong on this host, and otherwise null. */
+export function unusualStartAdvice(): string | null {
+  if (isKeepalivedRunning()) return CUTOVER_ADVICE;
+  if (!isContainerWithoutSystemd()) return null;
+  return 'To start batond, start a container with the command "baton daemon". If one is running, run this command inside it.';
+}
 
 /** Returns the steps that remain when every node has the configuration file. */
 export function startClusterAdvice(hasKeepalived: boolean): string[] {

@@ -2,7 +2,7 @@
  * The main thread's part in a configuration change. It stores the configuration texts, has them validated, and keeps
  * the file on disk in sync with the running configuration.
  */
-import { stat } from 'node:fs/promises';
+import { access, constants, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   shouldOverwriteConfigFile,
@@ -285,12 +285,28 @@ export class ConfigFileCoordinator {
       const tooLarge = `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`;
       for (const list of [problems, liveOnly]) list.push(tooLarge);
     }
+    const staysMember = read?.cluster.nodes.some(({ name }) => name === question.node) === true;
+    if (staysMember && (await this.#wouldOverwriteReadOnlyFile(id, local.text))) {
+      const readOnly = `${local.path} is mounted read-only, so this node could not save the configuration; mount it read-write, or first put the new text into that file`;
+      for (const list of [problems, liveOnly]) list.push(readOnly);
+    }
     // The text of the running configuration is stored too, because a rollback needs it.
     if (read !== null)
       await this.#enqueueWrite(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
         problems.push(`cannot write to the state directory: ${error.message}`),
       );
     return { parcel, problems, warnings, change: read?.change ?? null, ...(liveOnly.length > 0 && { liveOnly }) };
+  }
+
+  /** A file with local edits is never overwritten, and a rollback must always be possible. */
+  async #wouldOverwriteReadOnlyFile(id: ConfigTextId, diskText: string | null): Promise<boolean> {
+    const { running, onDisk } = this.#record;
+    if (diskText === null || configTextId(diskText) !== onDisk) return false;
+    if ([onDisk, running.id, running.fallback].includes(id)) return false;
+    return access(this.#options.config, constants.W_OK).then(
+      () => false,
+      ({ code }: NodeJS.ErrnoException) => code === 'EROFS',
+    );
   }
 
   async #putAll(texts: readonly string[]): Promise<void> {

@@ -7,6 +7,7 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { detectConfinement, onTheHost, type Confinement } from '../container.js';
 
 const TRIAL = fileURLToPath(new URL('../../../drivers/linux/gate/trial.js', import.meta.url));
 
@@ -27,19 +28,25 @@ export async function checkGateSupport(cluster: Cluster, self: ClusterNode): Pro
   };
   const input = JSON.stringify(config);
   const { failure, stdout } = await runTool('unshare', ['--net', process.execPath, TRIAL], { input });
-  if (failure === null) return findingsOfGateTrial(JSON.parse(stdout) as GateTrialResult);
+  if (failure === null) return findingsOfGateTrial(JSON.parse(stdout) as GateTrialResult, detectConfinement());
   const text = `baton could not test whether the kernel accepts its nftables rules, because unshare ${failure}`;
   return [{ what: 'gate-untried', severity: 'note', text, fix: 'batond tests the rules when it starts' }];
 }
 
-export function findingsOfGateTrial({ gate, relays }: GateTrialResult): GateFinding[] {
+export function findingsOfGateTrial(
+  { gate, relays, areRelaysForbidden }: GateTrialResult,
+  confinement: Confinement,
+): GateFinding[] {
   if (gate !== null) {
     const text = `the kernel refuses the nftables rules that guard the virtual IPs (the gate): ${gate}`;
-    const fix = 'use a supported kernel that has the modules nf_tables and nft_fib_inet, or set "fence: lifetime"';
+    const fix = `use a supported kernel that has the modules nf_tables and nft_fib_inet${onTheHost(confinement)}, or set "fence: lifetime"`;
     return [{ what: 'gate-refused', severity: 'error', text, fix }];
   }
   if (relays === null) return [];
   const text = `the kernel refuses the nftables rules for relayed moves, so planned moves lose packets and cannot drain: ${relays}`;
-  const fix = 'install the kernel modules nft_fwd_netdev and nft_dup_netdev';
+  const fix =
+    areRelaysForbidden && confinement === 'user-namespace'
+      ? 'this kernel forbids them in an unprivileged container. Failover is not affected. For moves without loss, run batond on the host or in a container without a user namespace'
+      : `install the kernel modules nft_fwd_netdev and nft_dup_netdev${onTheHost(confinement)}`;
   return [{ what: 'relay-refused', severity: 'warning', text, fix }];
 }

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog-traits.js';
 import type { Package } from '../../config/cluster.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
+import { detectConfinement } from '../container.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 import { runToolSync } from '../../../drivers/host-tool.js';
@@ -83,7 +84,10 @@ export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFindin
       {
         severity: 'error',
         text: `the watchdog device ${device} does not exist`,
-        fix: 'load the driver of the hardware watchdog or, for a software watchdog, run: modprobe softdog',
+        fix:
+          detectConfinement() === 'none'
+            ? 'load the driver of the hardware watchdog or, for a software watchdog, run: modprobe softdog'
+            : "pass the host's watchdog device to the container, and note that it resets the whole host",
       },
     ];
   const kernelLog = (): string => runToolSync('dmesg', []).stdout;

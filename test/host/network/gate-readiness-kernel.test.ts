@@ -37,7 +37,13 @@ describe.skipIf(!asRoot)("the trial of the gate's rules (needs root)", () => {
     expect(host.run('nft', 'list', 'tables')).toBe('');
   });
 
-  test('only warns about a kernel that cannot relay', () => {
-    expect(findingsOfGateTrial({ gate: null, relays: 'ENOENT' })).toMatchObject([{ severity: 'warning' }]);
+  test.each([
+    ['none', false, /^install the kernel modules .*netdev$/],
+    ['user-namespace', false, /^install the kernel modules .* on the container's host$/],
+    ['user-namespace', true, /^this kernel forbids them in an unprivileged container/],
+  ] as const)('only warns about a kernel that cannot relay (%s, forbidden: %s)', (where, areRelaysForbidden, fix) => {
+    expect(findingsOfGateTrial({ gate: null, relays: 'refused', areRelaysForbidden }, where)).toMatchObject([
+      { severity: 'warning', fix: expect.stringMatching(fix) as string },
+    ]);
   });
 });
