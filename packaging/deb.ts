@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { arm64Libraries } from './arm64.js';
 import { debianChangelogText, debianControlText } from './control.js';
 import { DOC, readScript, reproducibleEnvironment, unpackedDirectory, withStagedTree } from './package.js';
 import type { BuildOptions, Layout, StagedTree } from './package.js';
@@ -19,12 +20,12 @@ const DEBIAN_LAYOUT: Layout = {
 
 /** Builds the package and returns the path of the .deb file. Throws `PackagingError`. */
 export function buildDebianPackage(options: BuildOptions): Promise<string> {
-  const { root, release } = options;
+  const { root, release, node } = options;
   return withStagedTree(options, DEBIAN_LAYOUT, (staged) => {
     const { tree } = staged;
     tree.copy(join(root, 'packaging/debian/lintian-overrides'), 'usr/share/lintian/overrides/baton');
     tree.compress(`${DOC}/changelog.Debian`, debianChangelogText(release));
-    const architecture = runTool('dpkg', ['--print-architecture']).trim();
+    const architecture = node.isCrossBuild ? 'arm64' : runTool('dpkg', ['--print-architecture']).trim();
     addControl(staged, options, architecture);
     return pack(tree, options, `baton_${release.version}_${architecture}.deb`);
   });
@@ -47,7 +48,8 @@ function addControl(staged: StagedTree, { root, release, node }: BuildOptions, a
   const sizeKiB = files.reduce((sum, path) => sum + Math.ceil(statSync(tree.resolve(path)).size / 1024), 0);
   const sums = files.map((path) => `${createHash('md5').update(tree.read(path)).digest('hex')}  ${path}\n`);
   tree.write('DEBIAN/md5sums', sums.join(''));
-  tree.write('DEBIAN/control', debianControlText(release, node, architecture, sharedLibraries(staged), sizeKiB));
+  const libraries = node.isCrossBuild ? arm64Libraries(staged.binaries) : sharedLibraries(staged);
+  tree.write('DEBIAN/control', debianControlText(release, node, architecture, libraries, sizeKiB));
   if (!node.isEmbedded) tree.write('DEBIAN/triggers', `interest-noawait ${SYSTEM_NODE}\n`);
   for (const script of ['preinst', 'postinst', 'prerm', 'postrm'])
     tree.write(`DEBIAN/${script}`, readScript(root, `debian/${script}`, DEBIAN_LAYOUT), EXECUTABLE_MODE);

@@ -54,7 +54,10 @@ export async function withStagedTree(
   const { root, release, node } = options;
   if (!existsSync(join(root, RAW_SOCKET_PATH)))
     throw new PackagingError('the optional dependency raw-socket is not installed. Run: npm ci');
-  const libraries = runtimeLibraries(readJson<NpmLockFile>(root, 'package-lock.json'));
+  // raw-socket works only with the version of Node that it was compiled for. Without it, baton runs the ping program.
+  const libraries = runtimeLibraries(readJson<NpmLockFile>(root, 'package-lock.json')).filter(
+    ({ folder }) => !node.isCrossBuild || folder !== RAW_SOCKET_PATH,
+  );
   const scratch = mkdtempSync(join(tmpdir(), 'baton-package-'));
   try {
     const tree = new PackageTree(join(scratch, 'tree'));

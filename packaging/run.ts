@@ -1,6 +1,6 @@
 /**
- * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both with a supported
- * Node, and writes their checksums. Each prints the paths of its files.
+ * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both and, on amd64, the
+ * Debian package for arm64, and writes their checksums. Each prints the paths of its files.
  */
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
@@ -9,13 +9,21 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { packageRoot, packageVersion } from '../src/config/version.js';
 import { describeNodeEndOfLife } from '../src/host/node-support.js';
+import { requireArm64Tools } from './arm64.js';
 import { writeChecksums } from './checksums.js';
 import { debianVersion, type Release } from './control.js';
 import { buildDebianPackage } from './deb.js';
 import type { BuildOptions } from './package.js';
 import { PackagingError } from './packaging-error.js';
 import { buildRpmPackage } from './rpm.js';
-import { describeNode, provideSupportedNode, selectNode } from './target-node.js';
+import {
+  crossBuildNode,
+  describeNode,
+  provideSupportedNode,
+  selectBestNode,
+  selectNode,
+  type TargetNode,
+} from './target-node.js';
 import { requireTools } from './tools.js';
 
 const FORMATS = {
@@ -42,13 +50,15 @@ const selection = (['rpm', 'all'] as const).find((word) => word === process.argv
 const names: FormatName[] = selection === 'all' ? ['deb', 'rpm'] : [selection ?? 'deb'];
 const script = selection === 'all' ? 'package' : `package:${names[0]}`;
 const VERSION_USAGE = names.map((name) => `[--${name}-version VERSION]`).join(' ');
-const USAGE = `npm run ${script} -- [--node PATH|system] [--out FOLDER] ${VERSION_USAGE} [--compression xz|gzip|none]`;
+const ARCH_USAGE = selection === undefined ? ' [--arch arm64]' : '';
+const USAGE = `npm run ${script} -- [--node PATH|system]${ARCH_USAGE} [--out FOLDER] ${VERSION_USAGE} [--compression xz|gzip|none]`;
 
 /** npm runs scripts in the project directory, and passes the caller's directory in INIT_CWD. */
 const fromCaller = (path: string): string => resolve(process.env['INIT_CWD'] ?? '.', path);
 
 function parseFlags(args: string[]): Record<string, string | undefined> {
   const flags = ['node', 'out', 'compression', ...names.map((name) => `${name}-version`)];
+  if (selection === undefined) flags.push('arch');
   const options = Object.fromEntries(flags.map((flag) => [flag, { type: 'string' as const }]));
   try {
     return parseArgs({ args, options }).values;
@@ -69,14 +79,32 @@ function buildOptionsFromArgs(args: string[]): [FormatName, BuildOptions][] {
   const root = fileURLToPath(packageRoot());
   const ofCommit = releaseFromGit(root);
   const out = writableFolder(outFlag);
-  const given = named === undefined || named === 'system' ? named : fromCaller(named);
-  const choice = given ?? (selection === 'all' ? provideSupportedNode() : undefined);
-  return names.map((name) => {
-    const [tool, query] = FORMATS[name].ownerQuery;
-    const node = selectNode(choice, (path) => spawnSync(tool, [query, path]).status === 0);
+  const optionsFor = (name: FormatName, node: TargetNode): [FormatName, BuildOptions] => {
     const release = { ...ofCommit, version: flags[`${name}-version`] ?? ofCommit.version };
     return [name, { root, release, node, out, compression }];
+  };
+  const crossBuilds = wantsCrossBuild(flags) ? [optionsFor('deb', crossBuildNode())] : [];
+  if (crossBuilds.length > 0 && selection !== 'all') return crossBuilds;
+  const given = named === undefined || named === 'system' ? named : fromCaller(named);
+  const choice = given ?? (selection === 'all' ? provideSupportedNode() : undefined);
+  const nativeBuilds = names.map((name) => {
+    const [tool, query] = FORMATS[name].ownerQuery;
+    const isInstalled = (path: string): boolean => spawnSync(tool, [query, path]).status === 0;
+    return optionsFor(name, choice === undefined ? selectBestNode(isInstalled) : selectNode(choice, isInstalled));
   });
+  return [...nativeBuilds, ...crossBuilds];
+}
+
+/** Returns whether to build for arm64 on amd64. Throws `PackagingError` if that is wanted but impossible. */
+function wantsCrossBuild({ arch, node = 'system' }: Record<string, string | undefined>): boolean {
+  const own = process.arch === 'x64' ? 'amd64' : process.arch;
+  if (selection === 'all' ? own !== 'amd64' : (arch ?? own) === own) return false;
+  if (arch !== undefined && (arch !== 'arm64' || own !== 'amd64'))
+    throw new PackagingError(`cannot build for "${arch}" on ${own}. The only cross build is for arm64 on amd64.`);
+  if (arch !== undefined && node !== 'system')
+    throw new PackagingError("a cross build uses the server's Node.js. To embed one, build on an arm64 machine.");
+  requireArm64Tools();
+  return true;
 }
 
 function checkVersion(name: FormatName, version: string | undefined): void {
@@ -114,9 +142,9 @@ function releaseFromGit(root: string): Release {
 async function build(name: FormatName, options: BuildOptions): Promise<string> {
   console.error(describeNode(options.node));
   const endOfLife = describeNodeEndOfLife(options.node.version, new Date());
-  if (endOfLife !== null)
+  if (endOfLife !== null && !options.node.isCrossBuild)
     console.error(
-      `${script}: warning: ${endOfLife}. For production, run "npm run package" without --node, or name a supported version with --node PATH.`,
+      `${script}: warning: ${endOfLife}. For production, name a supported version with --node PATH, or install micromamba and omit --node so that the build downloads one.`,
     );
   const file = await FORMATS[name].build(options);
   console.log(file);

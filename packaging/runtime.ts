@@ -6,6 +6,7 @@ import { chmodSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { compileLabProgram } from '../drivers/namespaces/lab-program.js';
 import { adaptToNode, assertBuiltForNode } from './addons.js';
+import { ARM64_STRIP, compileForArm64 } from './arm64.js';
 import { embedNode } from './embedded-node.js';
 import { isRuntimeFile, type BundledLibrary } from './libraries.js';
 import { SYSTEM_NODE, type TargetNode } from './target-node.js';
@@ -49,11 +50,12 @@ export async function addRuntime(
   const home = tree.resolve(directory);
   const ofNode = node.isEmbedded ? embedNode(tree, directory, node) : [];
   if (!node.isEmbedded) tree.link(SYSTEM_NODE, join(directory, 'bin/node'));
-  adaptToNode(root, home, node, scratch);
+  if (node.isCrossBuild) compileForArm64(root, home, node);
+  else adaptToNode(root, home, node, scratch);
   const own = paths.filter((path) => isProgram(path) || path.endsWith('.node')).map((path) => join(home, path));
-  runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...own]);
+  runTool(node.isCrossBuild ? ARM64_STRIP : 'strip', ['--strip-unneeded', '--remove-section=.comment', ...own]);
   for (const path of own.filter((it) => it.endsWith('.node'))) chmodSync(path, PLAIN_MODE);
-  assertBuiltForNode(home);
+  if (!node.isCrossBuild) assertBuiltForNode(home);
   // The server's Node may have another V8 than the build machine's, so the installation script writes the code cache.
   if (!node.isEmbedded) for (const path of paths.filter((it) => it.endsWith('.v8'))) rmSync(join(home, path));
   const binaries = [...own, ...ofNode, ...(node.isEmbedded ? [join(home, 'bin/node')] : [])];

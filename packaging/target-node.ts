@@ -1,6 +1,6 @@
 /** Chooses the Node.js that a package runs on: the distribution's, or one that the package embeds. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describeNodeEndOfLife } from '../src/host/node-support.js';
@@ -17,6 +17,8 @@ export interface TargetNode {
   isEmbedded: boolean;
   /** Whether this Node is linked against the system's libnode, as the builds of distributions are. */
   isFromDistribution: boolean;
+  /** Whether the package is for arm64 and the build machine is not. The paths above then serve only for the headers. */
+  isCrossBuild?: boolean;
 }
 
 export const SYSTEM_NODE = '/usr/bin/node';
@@ -88,28 +90,59 @@ export function isFitForRelease(node: TargetNode, now: Date): boolean {
   return !node.isFromDistribution && describeNodeEndOfLife(node.version, now) === null;
 }
 
+/** A binary that finds its libraries through an absolute path would not use the package's copies of them. */
+function isRelocatable({ executable }: TargetNode): boolean {
+  return !/\((?:RPATH|RUNPATH)\).*[[:]\//.test(runTool('readelf', ['--dynamic', executable]));
+}
+
 /**
  * Returns the path of a supported Node to embed: the running one if possible, and otherwise one that it installs from
  * conda-forge. Throws `PackagingError`.
  */
 export function provideSupportedNode(): string {
   const running = namedNode(process.execPath);
-  if (isFitForRelease(running, new Date())) return running.executable;
+  if (isFitForRelease(running, new Date()) && isRelocatable(running)) return running.executable;
   if (!hasTool('micromamba'))
     throw new PackagingError(
       `Node.js ${running.version}, which runs this build, is past its end of life or cannot be embedded. Unpack Node.js ${RELEASE_MAJOR} from nodejs.org and name it with --node PATH, or install micromamba so that the build can download it.`,
     );
   const prefix = join(homedir(), '.cache/baton/package-node');
+  mkdirSync(dirname(prefix), { recursive: true });
+  // The lock lasts until this process exits, so that another build cannot replace the environment meanwhile.
+  runTool('flock', ['3'], { stdio: ['ignore', 'pipe', 'pipe', openSync(`${prefix}.lock`, 'w')] });
   console.error(`Installing Node.js ${RELEASE_MAJOR} from conda-forge into ${prefix} ...`);
   // An environment from an earlier build may lack security fixes.
   rmSync(prefix, { recursive: true, force: true });
   const source = ['--override-channels', '--channel', 'conda-forge', `nodejs=${RELEASE_MAJOR}`];
-  runTool('micromamba', ['create', '--yes', '--quiet', '--prefix', prefix, ...source]);
+  try {
+    runTool('micromamba', ['create', '--yes', '--quiet', '--prefix', prefix, ...source]);
+  } catch (error) {
+    throw new PackagingError(
+      `${(error as Error).message}\nTo build without a download, name a Node.js with --node PATH.`,
+    );
+  }
   return prefix;
+}
+
+/**
+ * Returns the Node of a single package if the builder names none. Without micromamba, it may be past its end of life.
+ * Throws `PackagingError`.
+ */
+export function selectBestNode(isInstalledPackage: (path: string) => boolean): TargetNode {
+  const local = selectNode(undefined, isInstalledPackage);
+  const isSupported = describeNodeEndOfLife(local.version, new Date()) === null;
+  if ((isSupported && !local.isEmbedded) || !hasTool('micromamba')) return local;
+  return selectNode(provideSupportedNode(), isInstalledPackage);
+}
+
+/** Returns the Node of the arm64 package on another build machine. It is the server's own, in any supported version. */
+export function crossBuildNode(): TargetNode {
+  return { ...namedNode(process.execPath), version: String(MAJOR_MIN), isEmbedded: false, isCrossBuild: true };
 }
 
 /** Returns the sentence about Node.js for the package's description. */
 export function describeNode(node: TargetNode): string {
+  if (node.isCrossBuild) return `This package uses the system's Node.js, version ${node.version} or later.`;
   return node.isEmbedded
     ? `This package includes its own copy of Node.js ${node.version}.`
     : `This package uses the system's Node.js, and was built with ${node.version}.`;

@@ -25,6 +25,11 @@ export function debianFiles(suite: string, packages: readonly string[]): string 
   return bootstrap(suite, ['--variant=extract', '--format=directory', `--include=${packages.join()}`]);
 }
 
+/** Returns a directory that holds only apt and the essential packages, as Debian's container images do. */
+export function minimalDebianRoot(suite: string): string {
+  return bootstrap(suite, ['--variant=apt', '--format=directory', '--dpkgopt=path-exclude=/usr/share/doc/*']);
+}
+
 function bootstrap(suite: string, options: readonly string[]): string {
   const args = [...options, suite];
   const root = join(CACHE, `${suite}-${createHash('sha256').update(args.join()).digest('hex').slice(0, 12)}`);
@@ -37,6 +42,10 @@ function bootstrap(suite: string, options: readonly string[]): string {
 /** Returns the path of the package. `node` is the Node to embed instead of the default. */
 export function buildDeb(version: string, out: string, node?: string): string {
   return build(['--deb-version', version], out, node);
+}
+
+export function buildArm64Deb(version: string, out: string): string {
+  return build(['--arch', 'arm64', '--deb-version', version], out);
 }
 
 export function buildRpm(version: string, out: string, node?: string): string {
