@@ -114,6 +114,10 @@ const TO_RELEASE = {
   'fail2ban-server': 'fail2ban',
   nmap: 'nmap',
   wrk: 'wrk',
+  podman: 'podman',
+  runc: 'runc',
+  '/usr/lib/python3/dist-packages/dotenv': 'python3-dotenv',
+  'qemu-system-aarch64': 'qemu-system-arm',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */

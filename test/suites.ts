@@ -64,6 +64,8 @@ export const RELEASE_ONLY = [
   'test/mutants/mixed-versions-slow.test.ts',
   'test/mutants/tested-slow.test.ts',
   'test/network/host-configuration-kernel.test.ts',
+  'test/packaging/arm64-kernel.test.ts',
+  'test/packaging/image-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',
   'test/packaging/rpm-kernel.test.ts',
   'test/recipes/dns-dhcp-kernel.test.ts',
@@ -84,6 +86,7 @@ export const RELEASE_ONLY = [
   'test/simulation/what-if/what-if-kernel.test.ts',
   'test/simulation/what-if/what-if-slow.test.ts',
   'test/uptime/watch-explored-slow.test.ts',
+  'test/vm/arm64-kernel.test.ts',
   'test/vm/drain-matrix-kernel.test.ts',
   'test/vm/other-kernels-kernel.test.ts',
 ];

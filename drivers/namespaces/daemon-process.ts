@@ -22,7 +22,7 @@ const DYING_MS = 500;
 /** After two inputs (`started` and the first host observation), both the engine and the netlink worker are running. */
 const FIRST_INPUTS = 2;
 /** The name (`comm`) of the thread that changes the kernel's network state. */
-const NETLINK_THREAD_NAME = 'baton-hands';
+export const NETLINK_THREAD_NAME = 'baton-hands';
 const LOG_TAIL_LINES = 30;
 
 export interface DaemonLocation {

@@ -103,8 +103,8 @@ export class Image {
   }
 
   /** Adds kernel modules, along with their dependencies. */
-  modules(kernel: GuestKernel, names: readonly string[]): void {
-    for (const path of moduleFiles(kernel, names)) this.file(relative(kernel.root, path), path);
+  modules(kernel: GuestKernel, names: readonly string[], below = ''): void {
+    for (const path of moduleFiles(kernel, names)) this.file(join(below, relative(kernel.root, path)), path);
   }
 
   /** Adds a program from this host or from the unpacked packages, along with its shared libraries. */

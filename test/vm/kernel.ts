@@ -29,6 +29,7 @@ export interface GuestKernel {
   vmlinuz: string;
   /** The folder that contains `lib/modules`. */
   root: string;
+  isArm64?: boolean;
 }
 
 /** Returns the path of a program of this host, or throws an error that says how to install it. */
@@ -62,12 +63,15 @@ export function cached(name: string, fill: (root: string, scratch: string) => vo
 }
 
 /** Returns apt options that select a suite of this host's Debian mirror, without changing the host's package lists. */
-function openSuite(suite: string, scratch: string): string[] {
+function openSuite(suite: string, scratch: string, architecture = 'amd64'): string[] {
   const targets = output('apt-get', ['indextargets', '--no-release-info', '--format', '$(REPO_URI)']);
   const mirror = targets.split('\n').find((address) => /\/debian(\.list)?\/$/.test(address));
   if (mirror === undefined) throw new Error("The virtual machine tests need a Debian mirror in apt's sources.");
   mkdirSync(join(scratch, 'lists/partial'), { recursive: true });
-  writeFileSync(join(scratch, 'sources.list'), `deb [arch=amd64 signed-by=${KEYRING}] ${mirror} ${suite} main\n`);
+  writeFileSync(
+    join(scratch, 'sources.list'),
+    `deb [arch=${architecture} signed-by=${KEYRING}] ${mirror} ${suite} main\n`,
+  );
   const options = Object.entries({
     'Dir::Etc::SourceList': join(scratch, 'sources.list'),
     'Dir::Etc::SourceParts': '/dev/null',
@@ -75,6 +79,8 @@ function openSuite(suite: string, scratch: string): string[] {
     'Dir::State::status': '/dev/null',
     'Dir::Cache': scratch,
     'Acquire::Languages': 'none',
+    'APT::Architecture': architecture,
+    'APT::Architectures': architecture,
   }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
   output('apt-get', [...options, 'update', '--error-on=any']);
   return options;
@@ -86,10 +92,21 @@ function unpack(aptOptions: readonly string[], packages: readonly string[], root
     output('dpkg-deb', ['-x', join(scratch, file), root]);
 }
 
-/** Returns the folder with the unpacked packages. They come from Debian 12, so that they run with any newer C library. */
-export function fetchDebianPackages(packages: readonly string[]): string {
-  const digest = createHash('sha256').update(packages.join()).digest('hex').slice(0, 8);
-  return cached(`tools-${digest}`, (root, scratch) => unpack(openSuite('bookworm', scratch), packages, root, scratch));
+const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);
+
+/** Returns the folder with the unpacked packages. Those of Debian 12 run with any newer C library. */
+export function fetchDebianPackages(packages: readonly string[], suite = 'bookworm'): string {
+  const name = `${suite === 'bookworm' ? 'tools' : suite}-${digestOf(packages.join())}`;
+  return cached(name, (root, scratch) => unpack(openSuite(suite, scratch), packages, root, scratch));
+}
+
+/** Returns a folder with all of Debian 13's arm64 packages that are needed to satisfy this `Depends` field. */
+export function fetchArm64Packages(depends: string): string {
+  return cached(`arm64-${digestOf(depends)}`, (root, scratch) => {
+    const options = openSuite('trixie', scratch, 'arm64');
+    const plan = output('apt-get', [...options, 'satisfy', '--simulate', '--no-install-recommends', depends]);
+    unpack(options, plan.match(/(?<=^Inst )\S+/gm) ?? [], root, scratch);
+  });
 }
 
 export const fetchGuestTools = (): string => fetchDebianPackages(TOOL_PACKAGES);
@@ -106,10 +123,18 @@ const releaseIn = (root: string): string => readdirSync(join(root, 'lib/modules'
 
 /** Downloads and unpacks a kernel unless it is cached. On failure, it throws an error with apt's output. */
 export function fetchGuestKernel(version: KernelVersion): GuestKernel {
-  const root = cached(`linux-${version}`, (target, scratch) => {
-    const options = openSuite(SUITES[version], scratch);
-    const name = /linux-image-\d\S+/.exec(output('apt-cache', [...options, 'depends', META_PACKAGE]))?.[0];
-    if (name === undefined) throw new Error(`${META_PACKAGE} of ${SUITES[version]} depends on no kernel.`);
+  return fetchKernel(`linux-${version}`, version, META_PACKAGE, 'amd64');
+}
+
+export function fetchArm64Kernel(): GuestKernel {
+  return { ...fetchKernel('linux-6.12-arm64-16k', '6.12', 'linux-image-arm64-16k', 'arm64'), isArm64: true };
+}
+
+function fetchKernel(folder: string, version: KernelVersion, metaPackage: string, architecture: string): GuestKernel {
+  const root = cached(folder, (target, scratch) => {
+    const options = openSuite(SUITES[version], scratch, architecture);
+    const name = /linux-image-\d\S+/.exec(output('apt-cache', [...options, 'depends', metaPackage]))?.[0];
+    if (name === undefined) throw new Error(`${metaPackage} of ${SUITES[version]} depends on no kernel.`);
     unpack(options, [name], target, scratch);
     // Debian 13 ships the modules under /usr, where depmod does not look.
     if (!existsSync(join(target, 'lib'))) renameSync(join(target, 'usr/lib'), join(target, 'lib'));

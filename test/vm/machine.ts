@@ -32,6 +32,11 @@ function hostClock(counterKhz?: number): string[] {
   const source = counterKhz ? `tsc_early_khz=${counterKhz} tsc=reliable` : 'clocksource=hpet tsc=unstable';
   return ['-append', `${KERNEL_OPTIONS} ${source} noapictimer no_timer_check`];
 }
+/** The Cortex-A76 supports 16 KB pages. This machine has no NICs, so it uses the instruction clock. */
+const ARM64_MACHINE = [
+  ...['-machine', 'virt', '-cpu', 'cortex-a76'],
+  ...INSTRUCTION_CLOCK.map((argument) => argument.replace('ttyS0', 'ttyAMA0')),
+];
 const END = /\x01(\d+)\n$/; // eslint-disable-line no-control-regex -- the guest marks the end of an answer so
 
 export interface VirtualMachineOptions {
@@ -163,10 +168,18 @@ function qemuArguments(
 ): string[] {
   return [
     ...(namespace === undefined ? [] : ['ip', 'netns', 'exec', namespace]),
-    ...[hostProgram('qemu-system-x86_64'), '-accel', 'tcg', '-smp', '1', '-m', String(memoryMb)],
+    ...[
+      hostProgram(kernel.isArm64 ? 'qemu-system-aarch64' : 'qemu-system-x86_64'),
+      '-accel',
+      'tcg',
+      '-smp',
+      '1',
+      '-m',
+      String(memoryMb),
+    ],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     ...['-kernel', kernel.vmlinuz, '-initrd', image],
-    ...(cards.length === 0 ? INSTRUCTION_CLOCK : hostClock(counterKhz)),
+    ...(kernel.isArm64 ? ARM64_MACHINE : cards.length === 0 ? INSTRUCTION_CLOCK : hostClock(counterKhz)),
     ...['-device', 'virtio-serial-pci', '-chardev', `socket,id=port,path=${port},server=on,wait=on`],
     ...['-device', 'virtserialport,chardev=port,name=baton'],
     ...['-object', 'rng-random,id=rng,filename=/dev/urandom', '-device', 'virtio-rng-pci,rng=rng'],

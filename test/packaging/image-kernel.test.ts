@@ -1,0 +1,56 @@
+/**
+ * Builds the image from the package that `npm run package:deb` writes, and runs three nodes with the Compose file.
+ *
+ * Proves: docs/samples/container/Containerfile, docs/samples/container/compose.yml
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { hasTool } from '../../packaging/tools.js';
+import type { Diagnosis } from '../../src/cli/doctor/diagnosis.js';
+import { asRoot } from '../drivers/linux/inside.js';
+import { EXPECTED_FAILOVERS, FailoverSite } from '../platforms/failovers.js';
+import { PodmanPlatform } from '../platforms/podman.js';
+
+const hasTools = ['podman', 'runc', 'mmdebstrap', 'micromamba'].every((tool) => hasTool(tool));
+
+describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and micromamba)', { timeout: 600_000 }, () => {
+  let podman: PodmanPlatform;
+  let site: FailoverSite;
+
+  beforeAll(async () => {
+    podman = new PodmanPlatform();
+    site = new FailoverSite(podman);
+    await podman.buildImage();
+  }, 1_800_000);
+  afterAll(async () => {
+    podman.remove();
+    await site.remove();
+  }, 120_000);
+
+  test('S1: the address survives a move, a hung daemon and a power loss, and two nodes never answer at once', async () => {
+    const seen = await site.run().catch(async (error: Error) => {
+      throw new Error(`${error.message}\n${await podman.logs()}`);
+    });
+    expect(seen).toMatchObject(EXPECTED_FAILOVERS);
+    expect(seen.move.answered).toBeGreaterThan(1000);
+  });
+
+  test('baton doctor accepts the Node.js and the capabilities, and leaves only the sysctls to the host', async () => {
+    const found = JSON.parse((await podman.baton('gamma', 'doctor', '--json')).stdout) as Diagnosis[];
+    const kinds = found.map(({ what }) => what);
+    expect(kinds).toContain('settings');
+    for (const kind of ['node-end-of-life', 'buffers', 'setting', 'tool']) expect(kinds).not.toContain(kind);
+    // With real-time group scheduling, the kernel gives a new control group no real-time budget.
+    expect(kinds.includes('real-time')).toBe(existsSync('/sys/fs/cgroup/cpu/cpu.rt_runtime_us'));
+    expect(await podman.compose('gamma', 'exec', '-T', 'baton', 'nice', '-n', '-10', 'nice')).toMatch(/^-10$/m);
+  });
+
+  test("the manual's command removes the gate after the container is gone", async () => {
+    const [, rules] = /^nft '(.+)'$/m.exec(readFileSync('docs/getting-started/containers.md', 'utf8'))!;
+    const tables = (): string => site.namespaceOf('gamma').run('nft', 'list', 'tables');
+    await podman.compose('gamma', 'down');
+    expect(tables()).toContain('table inet baton');
+    await podman.compose('gamma', 'run', '--rm', '-T', 'baton', 'nft', rules!);
+    expect(tables()).toBe('');
+  });
+});

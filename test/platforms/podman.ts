@@ -1,0 +1,114 @@
+/** Builds the sample image and runs the sample Compose file in Podman, with storage in a folder of its own. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { toolOutput } from '../../drivers/host-tool.js';
+import type { CommandResult } from '../../drivers/lab.js';
+import { runUnchecked } from '../../drivers/namespaces/shell.js';
+import { buildDeb, minimalDebianRoot } from '../deb/root.js';
+import { fetchDebianPackages } from '../vm/kernel.js';
+import { clusterFile, type Platform } from './failovers.js';
+
+const SAMPLE = 'docs/samples/container';
+/** Podman's default limits are higher than some test machines may grant. */
+const LIMITS = ['--ulimit=nofile=1024:4096', '--ulimit=nproc=4096:4096'];
+
+const runOrThrow = (program: string, args: string[]): Promise<string> =>
+  toolOutput(program, args, { timeoutMs: 900_000 });
+
+export class PodmanPlatform implements Platform {
+  /** Podman refuses a long path for its run directory, so TMPDIR is not used. */
+  readonly #folder = mkdtempSync('/var/tmp/baton-image-');
+  readonly #group = `baton-image-${process.pid}`;
+  readonly #started = new Set<string>();
+  /** runc also supports a host that has both versions of control groups. */
+  readonly #options = [
+    ...['root', 'runroot', 'tmpdir', 'network-config-dir'].map((name) => `--${name}=${join(this.#folder, name)}`),
+    '--runtime=runc',
+    '--cgroup-manager=cgroupfs',
+    '--events-backend=none',
+  ];
+
+  /** No registry is needed, because the base image is made of Debian's packages. */
+  async buildImage(): Promise<void> {
+    const context = join(this.#folder, 'context');
+    cpSync(SAMPLE, context, { recursive: true });
+    buildDeb('1.0-1', context);
+    const base = /^FROM (\S+)$/m.exec(readFileSync(join(context, 'Containerfile'), 'utf8'))![1]!;
+    const archive = join(this.#folder, 'base.tar');
+    await runOrThrow('tar', ['-cf', archive, '-C', minimalDebianRoot('trixie'), '.']);
+    await this.#podman('import', '--change=ENV PATH=/usr/sbin:/usr/bin', archive, `localhost/${base}`);
+    const options = ['--pull=never', '--network=host', `--cgroup-parent=/${this.#group}`, ...LIMITS];
+    await this.#podman('build', ...options, '--tag=localhost/baton', context);
+  }
+
+  async start(node: string, namespace: string): Promise<void> {
+    const home = join(this.#folder, node);
+    if (this.#started.has(node)) return void (await runOrThrow(this.#podmanOf(node), ['start', containerOf(node)]));
+    this.#started.add(node);
+    for (const path of ['etc/baton', 'var/lib/baton']) mkdirSync(join(home, path), { recursive: true });
+    writeFileSync(join(home, 'etc/baton/cluster.yaml'), clusterFile('/etc/baton/cluster.key'));
+    writeFileSync(join(home, 'etc/baton/cluster.key'), 'ba'.repeat(32), { mode: 0o600 });
+    // Only the host's side of the volumes differs from the sample.
+    const compose = readFileSync(join(SAMPLE, 'compose.yml'), 'utf8').replaceAll('- /', `- ${home}/`);
+    writeFileSync(join(home, 'compose.yml'), compose);
+    const asNode = `nsenter --net=/run/netns/${namespace} unshare --uts sh -c 'hostname ${node}; exec podman "$@"' -`;
+    writeFileSync(this.#podmanOf(node), `#!/bin/sh\nexec ${asNode} ${this.#options.join(' ')} "$@"\n`, { mode: 0o755 });
+    await this.compose(node, 'up', '-d', '--no-build');
+  }
+
+  async powerOff(node: string): Promise<void> {
+    await this.#podman('stop', '--time=0', containerOf(node));
+  }
+
+  baton(node: string, ...args: string[]): Promise<CommandResult> {
+    return runUnchecked(this.#podmanOf(node), ['exec', containerOf(node), 'baton', ...args]);
+  }
+
+  /** Debian 12's podman-compose cannot use the host's network, so this is Debian 13's. */
+  compose(node: string, ...args: string[]): Promise<string> {
+    const program = join(fetchDebianPackages(['podman-compose'], 'trixie'), 'usr/lib/python3/dist-packages');
+    const runOptions = [...LIMITS, '--pull=never', '--log-driver=k8s-file', `--cgroup-parent=/${this.#group}`];
+    return runOrThrow('/usr/bin/python3', [
+      join(program, 'podman_compose.py'),
+      `--file=${join(this.#folder, node, 'compose.yml')}`,
+      `--podman-path=${this.#podmanOf(node)}`,
+      `--podman-run-args=${runOptions.join(' ')}`,
+      '--in-pod=false',
+      ...args,
+    ]);
+  }
+
+  async logs(): Promise<string> {
+    const logOf = async (node: string): Promise<string> => {
+      const { stdout, stderr } = await runUnchecked('podman', [
+        ...this.#options,
+        'logs',
+        '--tail=40',
+        containerOf(node),
+      ]);
+      return `${node}:\n${stdout}${stderr}`;
+    };
+    return (await Promise.all([...this.#started].map(logOf))).join('\n');
+  }
+
+  remove(): void {
+    spawnSync('podman', [...this.#options, 'rm', '--all', '--force', '--time=0']);
+    spawnSync('umount', ['--recursive', join(this.#folder, 'root/overlay')]);
+    const groups = `/sys/fs/cgroup/${this.#group} /sys/fs/cgroup/*/${this.#group}`;
+    spawnSync('sh', ['-c', `find ${groups} -depth -type d -exec rmdir {} +`]);
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  /** Returns the path of a script that runs Podman with the node's network and host name. */
+  #podmanOf(node: string): string {
+    return join(this.#folder, node, 'podman');
+  }
+
+  #podman(...args: string[]): Promise<string> {
+    return runOrThrow('podman', [...this.#options, ...args]);
+  }
+}
+
+/** Compose names a container after the folder of its file. */
+const containerOf = (node: string): string => `${node}_baton_1`;
