@@ -1,10 +1,10 @@
-/** Limits the number of packages, nodes and networks. */
+/** Limits the number of packages, nodes and networks, and warns about a cluster that is larger than the tested ones. */
 import type { Cluster } from '../cluster.js';
-import type { ConfigFinding } from '../problem.js';
+import type { ConfigFinding, ConfigKeyPath } from '../problem.js';
 
 export const PACKAGES_MAX = 500;
 
-/** batond reads more packages than are supported, so that an upgrade does not stop a cluster that already has them. */
+/** batond reads more packages than `baton check` accepts, so that an upgrade does not stop a cluster that already has them. */
 const SECTIONS = [
   { key: 'packages', what: 'packages', limit: PACKAGES_MAX, readable: 2 * PACKAGES_MAX },
   { key: 'nodes', what: 'nodes', limit: 500, readable: 500 },
@@ -30,4 +30,27 @@ export function findOversizedSections(file: object): ConfigFinding[] {
 
 export function checkPackageCount({ packages }: Cluster): ConfigFinding[] {
   return packages.length > PACKAGES_MAX ? [{ ...tooMany(SECTIONS[0], packages.length), failsCheck: true }] : [];
+}
+
+/** Real daemons have run with these sizes. docs/reference/limits.md#cluster-size says in which test. */
+const SUPPORTED = { nodes: 5, packages: 50, addresses: 500, nets: 25, nics: 100 };
+
+function warnAbove(supported: number, count: number, what: string, path: ConfigKeyPath): ConfigFinding[] {
+  const text = `${count} ${what} are more than the ${supported} that baton supports; it accepts them, but test a failover under load before you rely on this cluster`;
+  return count > supported ? [{ path, atKey: true, text }] : [];
+}
+
+export function warnUnsupportedSizes({ nodes, nets, packages }: Cluster): ConfigFinding[] {
+  const addresses = packages.flatMap(({ resources }) => resources.filter(({ kind }) => kind === 'address'));
+  return [
+    ...warnAbove(SUPPORTED.nodes, nodes.length, 'nodes', ['nodes']),
+    // `checkPackageCount` reports a number beyond the limit.
+    ...(packages.length > PACKAGES_MAX ? [] : warnAbove(SUPPORTED.packages, packages.length, 'packages', ['packages'])),
+    ...warnAbove(SUPPORTED.addresses, addresses.length, 'virtual IPs', ['packages']),
+    ...warnAbove(SUPPORTED.nets, nets.length, 'networks', ['nets']),
+    ...nodes.flatMap((node) => {
+      const nics = new Set(node.nets.flatMap(({ primary, standby }) => [primary, ...standby]));
+      return warnAbove(SUPPORTED.nics, nics.size, 'interfaces on one node', ['nodes', node.name]);
+    }),
+  ];
 }

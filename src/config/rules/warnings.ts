@@ -14,7 +14,7 @@ import { isRoutedNet } from '../../core/routed.js';
 import { findNfsWarnings } from './nfs-rules.js';
 import { warnStorageOrder } from './storage-order.js';
 import { findStorageWarnings } from './storage-rules.js';
-import { checkPackageCount } from './size-limits.js';
+import { checkPackageCount, warnUnsupportedSizes } from './size-limits.js';
 
 function nicsOf(cluster: Cluster, net: Net): string[] {
   return cluster.nodes.flatMap((node) =>
@@ -205,6 +205,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
   return [
     ...cluster.nets.flatMap((net) => checkFailureDetectable(cluster, net)),
     ...checkPackageCount(cluster),
+    ...warnUnsupportedSizes(cluster),
     ...heartbeats(cluster),
     ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
     ...checkQuorumNone(cluster),
