@@ -63,11 +63,11 @@ describe('the catalog of planted bugs', () => {
       ],
     );
     expect(text).toContain(
-      'catches 1 of 2 bugs. The number of seeds needed has a median of 3 and a maximum of 3. The search takes 5.3 s',
+      'catches 1 of 2 bugs. The number of seeds needed has a median of 3 and a maximum of 3.\n',
     );
     expect(text.trim().split('\n').slice(-2)).toEqual([
-      `| ${one.name} | ${one.plants} | S1 | leftover | 3 | 1.3 |`,
-      `| ${other.name} | ${other.plants} | **none** | random | 9 | 4.0 |`,
+      `| ${one.name} | ${one.plants} | S1 | leftover | 3 |`,
+      `| ${other.name} | ${other.plants} | **none** | random | 9 |`,
     ]);
   });
 

@@ -18,7 +18,7 @@ upward until an invariant is violated. A seed counts only if it passes without t
 - **Invariant** is the invariant that caught the bug.
 - **Strategy** is the \`--aim\` value that was used. A strategy (\`src/simulation/explorer/aim\`) selects the kinds of fault to combine, and the seed
   decides when, where and for how long they occur. \`random\` means that no strategy was selected.
-- **Seeds** and **CPU seconds** show how much searching was needed.
+- **Seeds** is the number of seeds that the search needed.
 
 The simulator runs in virtual time, so it cannot detect a bug that only wastes CPU time. For example, a node with hundreds of addresses must
 not lose its lease on a busy machine. \`test/core/takeover/floating/many-addresses-slow.test.ts\` checks this by counting the work, and
@@ -37,16 +37,15 @@ the one seed that is listed for it in \`test/mutants\`.
 export function renderPlantedBugsPage(mutants: readonly Mutant[], rows: readonly MutantResult[]): string {
   const caught = rows.filter(({ found }) => found.caught !== null);
   const seeds = caught.map(({ found }) => found.seeds).sort((a, b) => a - b);
-  const cpuMs = rows.reduce((sum, { found }) => sum + found.cpuMs, 0);
   const lines = mutants.flatMap((mutant) => rows.filter((row) => row.mutant === mutant).map(line));
   const most = `a median of ${seeds[seeds.length >> 1] ?? 0} and a maximum of ${seeds.at(-1) ?? 0}`;
-  const sum = `The explorer catches ${caught.length} of ${rows.length} bugs. The number of seeds needed has ${most}. The search takes ${seconds(cpuMs)} s of CPU time.`;
+  const sum = `The explorer catches ${caught.length} of ${rows.length} bugs. The number of seeds needed has ${most}.`;
   return [
     HEAD,
     sum,
     '',
-    '| Bug | Description | Invariant | Strategy | Seeds | CPU seconds |',
-    '| --- | --- | --- | --- | ---: | ---: |',
+    '| Bug | Description | Invariant | Strategy | Seeds |',
+    '| --- | --- | --- | --- | ---: |',
     ...lines,
     '',
   ].join('\n');
@@ -54,9 +53,5 @@ export function renderPlantedBugsPage(mutants: readonly Mutant[], rows: readonly
 
 function line({ mutant, found }: MutantResult): string {
   const by = found.caught?.invariant ?? '**none**';
-  return `| ${mutant.name} | ${mutant.plants} | ${by} | ${found.aim ?? 'random'} | ${found.seeds} | ${seconds(found.cpuMs)} |`;
-}
-
-function seconds(ms: number): string {
-  return (ms / 1000).toFixed(1);
+  return `| ${mutant.name} | ${mutant.plants} | ${by} | ${found.aim ?? 'random'} | ${found.seeds} |`;
 }
