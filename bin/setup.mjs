@@ -114,6 +114,8 @@ const TO_RELEASE = {
   'fail2ban-server': 'fail2ban',
   nmap: 'nmap',
   wrk: 'wrk',
+  mkdocs: 'mkdocs',
+  '/usr/share/doc/mkdocs-material': 'mkdocs-material',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */

@@ -56,6 +56,7 @@ export const RELEASE_ONLY = [
   'test/daemon/upgrade-unchanged-kernel.test.ts',
   'test/daemon/web-site-kernel.test.ts',
   'test/deb/drain-kernel.test.ts',
+  'test/docs/site-kernel.test.ts',
   'test/docs/tutorials-kernel.test.ts',
   'test/drivers/namespaces/cluster-faults-kernel.test.ts',
   'test/drivers/namespaces/lab-kernel.test.ts',
