@@ -24,11 +24,9 @@ describe.skipIf(!HAS_MKDOCS || CHROMIUM_PATH === undefined)('the site (needs mkd
   test('each page has as many code blocks, tables and list items as its Markdown', () => {
     for (const { path, prose, blocks } of manualPages()) {
       const html = /<article[^]*<\/article>/.exec(readFileSync(htmlPathOf(path), 'utf8'))![0];
-      expect.soft([count(html, /<pre/g), count(html, /<table/g), count(html, /<li>/g)], path).toEqual([
-        blocks.length,
-        count(prose, /^ *\| :?---/gm),
-        count(prose, /^ *(?:[-*]|\d+\.) /gm),
-      ]);
+      expect
+        .soft([count(html, /<pre/g), count(html, /<table/g), count(html, /<li>/g)], path)
+        .toEqual([blocks.length, count(prose, /^ *\| :?---/gm), count(prose, /^ *(?:[-*]|\d+\.) /gm)]);
     }
   });
 

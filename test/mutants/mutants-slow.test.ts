@@ -62,9 +62,7 @@ describe('the catalog of planted bugs', () => {
         { mutant: one, found: { aim: 'leftover', caught, seeds: 3, cpuMs: 1250, broke: null } },
       ],
     );
-    expect(text).toContain(
-      'catches 1 of 2 bugs. The number of seeds needed has a median of 3 and a maximum of 3.\n',
-    );
+    expect(text).toContain('catches 1 of 2 bugs. The number of seeds needed has a median of 3 and a maximum of 3.\n');
     expect(text.trim().split('\n').slice(-2)).toEqual([
       `| ${one.name} | ${one.plants} | S1 | leftover | 3 |`,
       `| ${other.name} | ${other.plants} | **none** | random | 9 |`,
