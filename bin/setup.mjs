@@ -118,6 +118,8 @@ const TO_RELEASE = {
   runc: 'runc',
   '/usr/lib/python3/dist-packages/dotenv': 'python3-dotenv',
   'qemu-system-aarch64': 'qemu-system-arm',
+  mkdocs: 'mkdocs',
+  '/usr/share/doc/mkdocs-material': 'mkdocs-material',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */
