@@ -2,16 +2,26 @@
 import type { Ms } from '../core/input.js';
 
 export const HOUR_MS: Ms = 3_600_000;
-export const LINK_HISTORY_MS: Ms = 24 * HOUR_MS;
+export const DAY_MS: Ms = 24 * HOUR_MS;
+/** The default and the longest time range of a query. */
+export const LINK_HISTORY_MS: Ms = DAY_MS;
+export const LINK_HISTORY_MAX_MS: Ms = 400 * DAY_MS;
 
-/**
- * `from` and `to` select the sending and the receiving NIC, such as `alpha/eth0`. With both, the answer has every
- * sample of that path. Otherwise it has one point for each hour, counted back from the present.
- */
 export interface LinkHistoryQuery {
+  /** The sending NIC, such as `alpha/eth0`, and the receiving NIC or the ping target. */
   from?: string;
   to?: string;
+  /** The time range, which ends at the present. The default is a day. */
+  spanMs?: Ms;
+  /**
+   * The period of each point, counted back from the present. By default, a query with both `from` and `to` returns every
+   * stored point, and any other query divides the range into 24 periods.
+   */
+  stepMs?: Ms;
 }
+
+/** The quartiles of a combined period are estimates. */
+export type LatencySpread = [least: Ms, lowerQuartile: Ms, median: Ms, upperQuartile: Ms, most: Ms];
 
 export interface LinkHistoryPoint {
   /** The end of the period, and how much of the period was measured. */
@@ -19,17 +29,19 @@ export interface LinkHistoryPoint {
   spanMs: Ms;
   /** The average over time. An average over probes would exaggerate loss, because loss starts a test with many probes. */
   lossRatio: number;
-  /** The loss in the worst sample. */
+  /** The worst loss in the period. It is 1 if the path was dead at any time. */
   peakLossRatio: number;
-  /** Both are absent if no round trip was measured. */
+  /** These are absent if no round trip was measured. */
   roundTripMs?: Ms;
   jitterMs?: Ms;
+  /** The spread of the round-trip time. It is also absent in the answers of version 0.4.0. */
+  spreadMs?: LatencySpread;
 }
 
 export interface LinkHistory {
   /** The time of the answer. */
   until: number;
-  /** The points of each path, oldest first. A period without measurements has no point. */
+  /** The points of each path, oldest first. A period in which the path's state was unknown has no point. */
   paths: { from: string; to: string; points: LinkHistoryPoint[] }[];
 }
 

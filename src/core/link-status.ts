@@ -40,8 +40,14 @@ export interface LinkQualityStatus {
 export interface SwitchPort {
   /** The switch's system name or, if it sends none, its chassis ID. */
   switch: string;
+  /** The name that is printed on the switch: the port's ID or, if that is a MAC address or an index, its description. */
   port: string;
+  /** Some switches send another one on each port. Use `isSameSwitch` or `nameSwitches` to compare switches. */
   chassisId: string;
+  /** These fields are absent if the switch does not send them, or if the node runs version 0.4.0. */
+  portId?: string;
+  portDescription?: string;
+  managementAddress?: string;
 }
 
 /** What the kernel and LLDP report about a NIC, or about one port of a bond. An unknown value is absent. */

@@ -2,6 +2,7 @@
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { LinkDetails, SwitchPort } from './link-status.js';
 import type { NodeStatus } from './status.js';
+import { isSameSwitch } from './switch-identity.js';
 
 export interface SharedSwitch {
   node: string;
@@ -42,10 +43,9 @@ function cablesOf(link: LinkDetails | undefined): (SwitchPort | undefined)[] {
   return ports.length > 0 ? ports.map(({ neighbor }) => neighbor) : [link?.neighbor];
 }
 
-/** Switches are compared by chassis ID, because many keep their factory name. */
 function describeCommonSwitch(cables: readonly (SwitchPort | undefined)[]): string | null {
   const [first] = cables;
-  if (first === undefined || cables.some((cable) => cable?.chassisId !== first.chassisId)) return null;
+  if (first === undefined || cables.some((cable) => cable === undefined || !isSameSwitch(cable, first))) return null;
   const ports = cables.map((cable) => cable?.port).join(', ');
   return `are plugged into the same switch (${first.switch}, ports ${ports}), so they fail together if that switch fails`;
 }

@@ -60,7 +60,7 @@ const CONTROL_REQUEST_SHAPES: Readonly<Record<ControlRequest['ask'], Shape>> = {
   operator: { 'onBehalfOf?': 'text' },
   note: { note: 'object' },
   file: { pass: 'text', does: 'action', 'text?': 'content', 'cold?': 'switch', 'confirmMs?': 'duration' },
-  'link-history': { 'from?': 'text', 'to?': 'text' },
+  'link-history': { 'from?': 'text', 'to?': 'text', 'spanMs?': 'duration', 'stepMs?': 'duration' },
 };
 
 const NOTE: Shape = {

@@ -22,8 +22,14 @@ export function formatSpeed({ speedMbps, duplex }: LinkDetails): string {
   return parts.join(', ');
 }
 
+/** Formats a port with both its ID and its description, as in `Gi1/0/7 (rack 7)` or `ge-0/0/1 (ID 523)`. */
+export function formatPort({ port, portId = port, portDescription = port }: SwitchPort): string {
+  if (portId !== port) return `${port} (ID ${portId})`;
+  return portDescription === port ? port : `${port} (${portDescription})`;
+}
+
 export function formatSwitchPort(neighbor: SwitchPort): string {
-  return `switch ${neighbor.switch}, port ${neighbor.port}`;
+  return `switch ${neighbor.switch}, port ${formatPort(neighbor)}`;
 }
 
 /** Lists the error counters that are not zero. */
