@@ -27,7 +27,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   };
   'path-degraded': {
     net: string;
-    fault: Exclude<LinkFaultStatus, { kind: 'interface' }>;
+    fault: LinkFaultStatus;
     others: number;
     detour: { nic: string; outcome: LossOutcome } | null;
     hasTargets: boolean;

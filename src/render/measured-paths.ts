@@ -6,11 +6,17 @@ export type MeasuredPath = PathQualityStatus & { net: string };
 
 export const pathKey = ({ from, to }: { from: string; to: string }): string => `${from} ${to}`;
 
-/** Returns each path once. Networks that share a standby report the same paths, which count for the first of them. */
+/** The name of a NIC contains a slash, and the address of a ping target does not. */
+export const isTargetPath = ({ to }: { to: string }): boolean => !to.includes('/');
+
+/**
+ * Returns each row of the table of paths once, including those of the ping targets. Networks that share a standby report the
+ * same paths, which count for the first of them.
+ */
 export function measuredPaths({ nets }: Pick<NodeStatus, 'nets'>): MeasuredPath[] {
   const paths = new Map<string, MeasuredPath>();
   for (const { name, quality } of nets)
-    for (const path of quality?.paths ?? [])
+    for (const path of [...(quality?.paths ?? []), ...(quality?.targetPaths ?? [])])
       if (!paths.has(pathKey(path))) paths.set(pathKey(path), { ...path, net: name });
   return [...paths.values()];
 }

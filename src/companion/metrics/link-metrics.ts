@@ -72,7 +72,7 @@ export const LINK_METRICS: readonly StatusMetric[] = [
     name: 'baton_link_state',
     help: 'The state of the path: 1 for the current state, 0 for the others.',
     samples: samplesPerPath(({ state }, labels) =>
-      stateSetSamples(labels, 'state', ['clean', 'lossy', 'congested'], state),
+      stateSetSamples(labels, 'state', ['clean', 'lossy', 'congested', 'slow', 'dead'], state),
     ),
   },
   {

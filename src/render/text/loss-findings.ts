@@ -1,19 +1,14 @@
 /** Says in sentences where a network loses frames. */
-import type { LinkDetails, LinkFaultStatus, LinkQualityStatus } from '../../core/link-status.js';
-import { formatLoss, formatSwitchPort, switchPortsOf } from './link-words.js';
-import { abbreviateList, pluralize } from './words.js';
+import type { LinkDetails, LinkQualityStatus } from '../../core/link-status.js';
+import { faultSentence } from './fault-text.js';
+import { formatLoss } from './link-words.js';
+import { pluralize } from './words.js';
 
 export interface MeasuredNetwork {
   quality?: LinkQualityStatus;
   /** The speed and switch port of each NIC, by `node/nic`. */
   links?: Record<string, LinkDetails>;
 }
-
-const DIRECTIONS = {
-  sends: { verb: 'sends', check: 'the outbound direction of the interface' },
-  receives: { verb: 'receives', check: 'the inbound direction of the interface' },
-  both: { verb: 'sends and receives', check: 'the interface' },
-} as const;
 
 /** Returns a sentence for each fault, or one for the lossy paths if there is no fault yet. It is empty without loss. */
 export function lossFindings({ quality, links = {} }: MeasuredNetwork): string[] {
@@ -26,32 +21,6 @@ export function lossFindings({ quality, links = {} }: MeasuredNetwork): string[]
   return [
     `${formatLoss(lossRatio)} of the frames from ${from} to ${to} are lost${others}. The fault has not been located.`,
   ];
-}
-
-export function faultSentence(fault: LinkFaultStatus, links: Record<string, LinkDetails>): string {
-  const share = `${formatLoss(fault.lossRatio)} of the ${fault.isOnlyLarge ? 'full-size ' : ''}frames`;
-  switch (fault.kind) {
-    case 'interface': {
-      const { verb, check } = DIRECTIONS[fault.direction];
-      const ports = switchPortsOf(links[fault.nic]).map(formatSwitchPort).join('; ');
-      const advice = fault.isOnlyLarge
-        ? 'its MTU, its cable and its switch port'
-        : `${check}, its cable and its switch port`;
-      return `${fault.nic} loses ${share} that it ${verb}${ports && ` (${ports})`}. Check ${advice}.`;
-    }
-    case 'trunk': {
-      const [first, second] = fault.sides.map((nics) => sideText(nics, links));
-      return `${share} between ${first} and ${second} are lost. Check the trunk between the switches.`;
-    }
-    case 'path':
-      return `${share} from ${fault.from} to ${fault.to} are lost. The fault could be at either end, or between them.`;
-  }
-}
-
-function sideText(nics: readonly string[], links: Record<string, LinkDetails>): string {
-  const switches = new Set(nics.flatMap((nic) => switchPortsOf(links[nic]).map((port) => port.switch)));
-  const names = abbreviateList(nics);
-  return switches.size === 1 ? `switch ${[...switches][0]} (${names})` : `the switch of ${names}`;
 }
 
 /** Returns a clause for a network that has no lossy path but is not spotless either, or null if it is. */

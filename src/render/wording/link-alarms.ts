@@ -4,6 +4,7 @@ import type { Ms } from '../../core/input.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import { formatLossRatio } from '../../core/loss-text.js';
 import { advised } from '../alarm/entry.js';
+import { faultStatement } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
@@ -31,6 +32,7 @@ export function describeLossyPath(
   { net, fault, others, detour, hasTargets }: AlarmFacts['path-degraded'],
   env: AlarmPlace,
 ): string | AlarmWords {
+  if (fault.kind !== 'trunk' && fault.kind !== 'path') return `on network ${net}, ${faultStatement(fault)}`;
   const more = others === 0 ? '' : `, and ${others} more ${others === 1 ? 'path loses' : 'paths lose'} frames`;
   const loss =
     fault.kind === 'trunk'

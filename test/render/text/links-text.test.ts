@@ -6,7 +6,7 @@ import { noColors } from '../../../src/render/text/colors.js';
 import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render/text/connectivity.js';
 import { formatLoss } from '../../../src/render/text/link-words.js';
 import { linksText } from '../../../src/render/text/links-text.js';
-import { faultSentence } from '../../../src/render/text/loss-findings.js';
+import { faultSentence } from '../../../src/render/text/fault-text.js';
 import { connectivityMatrixText } from '../../../src/render/text/matrix-text.js';
 import { cleanPaths, daemonWithQuality, LOSSY } from './lossy-status.js';
 

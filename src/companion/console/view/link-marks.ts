@@ -2,7 +2,7 @@
 import type { ScenarioLayout } from '../../../../drivers/scenario/scenario-layout.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { formatLoss } from '../../../render/text/link-words.js';
-import { faultSentence } from '../../../render/text/loss-findings.js';
+import { faultSentence } from '../../../render/text/fault-text.js';
 import type { DiagramElementMark, TopologyDiagramElement } from '../../../simulation/pages/part.js';
 import { statusReportedBy, type ConsoleSnapshot } from '../snapshot.js';
 
@@ -35,8 +35,8 @@ export function linkMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): P
         badges: [formatLoss(fault.lossRatio)],
         text: faultSentence(fault, links),
       };
-      if (fault.kind === 'path') return [];
       if (fault.kind === 'interface') return named([fault.nic]).flatMap((nic) => markCables(nic, mark));
+      if (fault.kind !== 'trunk') return [];
       const sides = fault.sides.map((side) => named(side).flatMap(({ cables }) => cables.map((cable) => cable.switch)));
       return setting.trunks
         .filter(({ ends }) => sides.every((side) => ends.filter((end) => side.includes(end)).length === 1))

@@ -46,7 +46,10 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
   quality.unexplainedSince ??= now;
   // Chance makes one of many paths lossy now and then, but does not keep it near the threshold.
   const isCertain = fault.lossRatio >= 0.9 * limitsOf(env, net.name).lossRatio;
-  if (key in state.alarms || (isCertain && now - quality.unexplainedSince >= DELAY_SAMPLES[fault.kind] * sampleMs)) {
+  if (
+    key in state.alarms ||
+    (isCertain && now - quality.unexplainedSince >= DELAY_SAMPLES[fault.kind === 'path' ? 'path' : 'trunk'] * sampleMs)
+  ) {
     const behind = net.nics.find((name) => quality.nics[name]?.detour);
     const detour =
       behind === undefined ? null : { nic: behind, outcome: findOutcome(context, net, state.nics[behind]!, quality) };

@@ -1,0 +1,137 @@
+/** Words the faults that the locator has found: what happens, which other places fit, and what to check. */
+import type { Attachment, FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/link-status.js';
+import { formatLatency, formatLoss, switchPortsOf } from './link-words.js';
+import { abbreviateList, joinWithAnd } from './words.js';
+
+/** The details of each NIC, by `node/nic`. They supply the switch ports for a fault from version 0.4.0, which has none. */
+type Links = Record<string, LinkDetails>;
+type Place<Kind extends FaultPlace['kind']> = Extract<FaultPlace, { kind: Kind }>;
+
+const DIRECTIONS = {
+  sends: {
+    verb: 'sends',
+    dead: 'sends no frames that arrive',
+    check: 'the outbound direction of the interface',
+  },
+  receives: { verb: 'receives', dead: 'receives nothing', check: 'the inbound direction of the interface' },
+  both: { verb: 'sends and receives', dead: 'can neither send nor receive', check: 'the interface' },
+} as const;
+
+export function formatAttachment({ switch: name, port }: Attachment): string {
+  return port === undefined ? `switch ${name}` : `switch ${name}, port ${port}`;
+}
+
+function portsText({ nic, attachments }: Place<'interface'>, links: Links): string {
+  const ports = (attachments ?? switchPortsOf(links[nic])).map(formatAttachment).join('; ');
+  return ports && ` (${ports})`;
+}
+
+function sideTexts({ sides, switches }: Place<'trunk'>, links: Links): string[] {
+  return sides.map((nics, side) => {
+    const reported = nics.flatMap((nic) => switchPortsOf(links[nic]).map((port) => port.switch));
+    const names = switches?.[side] ?? [...new Set(reported)];
+    if (names.length === 0) return `the switch of ${abbreviateList(nics)}`;
+    return `${names.length === 1 ? 'switch' : 'switches'} ${joinWithAnd(names)} (${abbreviateList(nics)})`;
+  });
+}
+
+/** Names a place in a few words, such as "switch sw-a". */
+export function placeText(place: FaultPlace, links: Links = {}): string {
+  switch (place.kind) {
+    case 'interface':
+      return `the link of ${place.nic}${portsText(place, links)}`;
+    case 'trunk': {
+      const sides = place.sides.map((nics, side) => {
+        const names = place.switches?.[side] ?? [];
+        return names.length > 0 ? names.join(', ') : `the switch of ${abbreviateList(nics)}`;
+      });
+      return `the trunk between ${sides.join(' and ')}`;
+    }
+    case 'switch':
+      return `switch ${place.switch}`;
+    case 'target':
+      return `the link to ping target ${place.target}`;
+    case 'node':
+      return `${joinWithAnd(place.nodes)} ${place.nodes.length === 1 ? 'itself' : 'themselves'}`;
+    case 'network':
+      return 'the whole network';
+    case 'path':
+      return `the path from ${place.from} to ${place.to}`;
+  }
+}
+
+/** Says which paths are affected, as in "frames between A and B". */
+function pathsText(place: Exclude<FaultPlace, { kind: 'interface' | 'node' }>, links: Links): string {
+  switch (place.kind) {
+    case 'trunk': {
+      const [first, second] = sideTexts(place, links);
+      if (place.failsFrom === undefined) return `between ${first} and ${second}`;
+      return place.failsFrom === 0 ? `from ${first} to ${second}` : `from ${second} to ${first}`;
+    }
+    case 'switch':
+      return `through switch ${place.switch} (${abbreviateList(place.nics)})`;
+    case 'target':
+      return `to ping target ${place.target} and back`;
+    case 'network':
+      return 'between any interfaces';
+    case 'path':
+      return `from ${place.from} to ${place.to}`;
+  }
+}
+
+/** Says what is observed, as a clause without a final period. */
+function observation(fault: LinkFaultStatus, links: Links): string {
+  const share = `${formatLoss(fault.lossRatio)} of the ${fault.isOnlyLarge ? 'full-size ' : ''}frames`;
+  const time = formatLatency(fault.roundTripMs ?? 0);
+  if (fault.kind === 'node') return `nothing is received from ${joinWithAnd(fault.nodes)}`;
+  if (fault.kind === 'interface') {
+    const [{ verb, dead }, ports] = [DIRECTIONS[fault.direction], portsText(fault, links)];
+    if (fault.state === 'slow') return `a round trip to ${fault.nic}${ports} takes ${time}`;
+    return `${fault.nic} ${fault.state === 'dead' ? dead : `loses ${share} that it ${verb}`}${ports}`;
+  }
+  const paths = pathsText(fault, links);
+  if (fault.state === 'slow') return `a round trip ${paths} takes ${time}`;
+  return fault.state === 'dead'
+    ? `no frames get ${fault.kind === 'switch' ? '' : 'through '}${paths}`
+    : `${share} ${paths} are lost`;
+}
+
+/** Returns the sentence that lists all places which fit the evidence, without a final period, or null if only one does. */
+export function ambiguityText(fault: LinkFaultStatus, links: Links = {}): string | null {
+  if (fault.alternatives === undefined) return null;
+  const places = [fault, ...fault.alternatives].map((place) => placeText(place, links));
+  return `The fault is in ${places.slice(0, -1).join(', in ')} or in ${places.at(-1)}; the evidence fits each`;
+}
+
+/** Says what is observed and which places fit, for an alarm. It begins in lower case, and has no final period. */
+export function faultStatement(fault: LinkFaultStatus, links: Links = {}): string {
+  return [observation(fault, links), ambiguityText(fault, links) ?? []].flat().join('. ');
+}
+
+function advice(fault: LinkFaultStatus): string {
+  switch (fault.kind) {
+    case 'interface':
+      return `Check ${fault.isOnlyLarge ? 'its MTU' : DIRECTIONS[fault.direction].check}, its cable and its switch port.`;
+    case 'trunk':
+      return 'Check the trunk between the switches.';
+    case 'switch':
+      return 'Check that switch.';
+    case 'target':
+      return 'Check the target, its cable and its switch port.';
+    case 'node':
+      return 'The node is powered off or disconnected, or its batond is stopped.';
+    case 'network':
+      return fault.state === 'dead'
+        ? "Either the whole network is down, or it drops baton's poll frames (EtherType 0x88B5)."
+        : 'Check the switches.';
+    case 'path':
+      return 'The fault could be at either end, or between them.';
+  }
+}
+
+/** Says in full sentences what is observed, and where to look. */
+export function faultSentence(fault: LinkFaultStatus, links: Links = {}): string {
+  const text = `${faultStatement(fault, links)}.${fault.alternatives ? '' : ` ${advice(fault)}`}`;
+  // The name of a NIC keeps its case.
+  return fault.kind === 'interface' && fault.state !== 'slow' ? text : text[0]!.toUpperCase() + text.slice(1);
+}
