@@ -337,7 +337,7 @@ export class LinuxDriver implements Driver {
       case 'receive-path-tests':
         return this.#wire.pathTests.listen(action.family, action.forMs);
       case 'send-echo':
-        return this.#wire.echo.send(action.nic, action.target);
+        return this.#wire.echo.send(action.nic, action.target, action.id);
       case 'ping-from':
         return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
       case 'watch-clients':

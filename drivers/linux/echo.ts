@@ -63,6 +63,8 @@ interface Pending {
   nic: string;
   target: string;
   source?: string;
+  /** The caller's number for the request. */
+  id?: number | undefined;
 }
 
 interface EchoSocket {
@@ -75,7 +77,7 @@ interface EchoSocket {
 
 export class IcmpEcho {
   readonly #nics: NicRegistry;
-  readonly #onReply: (nic: string, target: string, source?: string) => void;
+  readonly #onReply: (nic: string, target: string, source?: string, id?: number) => void;
   readonly #drop: (reason: string) => void;
   readonly #enter: () => void;
   readonly #opened = new Map<string, EchoSocket>();
@@ -90,7 +92,7 @@ export class IcmpEcho {
   constructor(
     nics: NicRegistry,
     cookie: Uint8Array,
-    onReply: (nic: string, target: string, source?: string) => void,
+    onReply: (nic: string, target: string, source?: string, id?: number) => void,
     drop: (reason: string) => void,
     enter: () => void,
   ) {
@@ -102,14 +104,14 @@ export class IcmpEcho {
     nics.watch({ appeared: () => undefined, vanished: (nic) => this.#closeSockets(nic) });
   }
 
-  send(nic: string, target: string): void {
+  send(nic: string, target: string, id?: number): void {
     const bytes = parseIp(target);
     if (bytes === null) return this.#drop('echo-target');
     const protocol = bytes.length === 4 ? ICMP : ICMPV6;
     const opened = this.#open(nic, protocol);
     if (opened === null) return this.#drop('echo-nic-missing');
     const number = ++this.#number;
-    this.#pending[number % PENDING_MAX] = { number, nic, target };
+    this.#pending[number % PENDING_MAX] = { number, nic, target, id };
     const sent = opened.socket.send(this.#buildRequest(protocol, number), socketAddress(bytes, opened.ifindex));
     if (sent < 0) this.#drop('echo-unsent');
   }
@@ -214,7 +216,7 @@ export class IcmpEcho {
       return this.#drop('echo-from-elsewhere');
     }
     this.#pending[number % PENDING_MAX] = undefined;
-    this.#onReply(pending.nic, pending.target, pending.source);
+    this.#onReply(pending.nic, pending.target, pending.source, pending.id);
   }
 
   #closeSockets(nic: string): void {

@@ -58,8 +58,12 @@ export class NetworkIo {
     this.echo = new IcmpEcho(
       nics,
       randomBytes(8),
-      (nic, target, source) =>
-        take(source ? { kind: 'ping-answered', source, target } : { kind: 'echo-answered', nic, target }),
+      (nic, target, source, id) =>
+        take(
+          source
+            ? { kind: 'ping-answered', source, target }
+            : { kind: 'echo-answered', nic, target, ...(id !== undefined && { id }) },
+        ),
       drop,
       wake,
     );

@@ -265,7 +265,7 @@ export class SimulatorDriver implements Driver {
           this.#pathTestsUntil.set(PATH_TEST_IP[action.family].etherType, this.now() + action.forMs);
           break;
         case 'send-echo':
-          this.#echo(action.nic, action.target);
+          this.#echo(action);
           break;
         case 'watch-clients':
           this.#clients.watch(action, (input) => this.#deliver(input));
@@ -578,13 +578,15 @@ export class SimulatorDriver implements Driver {
     host.sim.clock.after(0, () => this.#deliver(exited));
   }
 
-  #echo(name: string, target: string): void {
+  #echo({ nic: name, target, id }: Extract<Action, { kind: 'send-echo' }>): void {
     const { host } = this.#options;
     const nic = host.nics.get(name);
     const source = nic ? host.sourceFor(nic, target) : null;
     if (!nic || source === null) return;
     const answered = (): void => {
-      host.sim.clock.after(ECHO_MS, () => this.#deliver({ kind: 'echo-answered', nic: name, target }));
+      host.sim.clock.after(ECHO_MS, () =>
+        this.#deliver({ kind: 'echo-answered', nic: name, target, ...(id !== undefined && { id }) }),
+      );
     };
     const trace: PacketTrace = { answered, chance: null, counted: [] };
     host.send({ family: ipFamily(target), source, destination: target, what: 'echo', trace }, nic);

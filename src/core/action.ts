@@ -159,7 +159,7 @@ export type Action =
   /** Delivers the path tests' frames of this IP family as `frame-received`, from now until `forMs` have passed. */
   | { kind: 'receive-path-tests'; family: 4 | 6; forMs: Ms }
   /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
-  | { kind: 'send-echo'; nic: string; target: string }
+  | { kind: 'send-echo'; nic: string; target: string; id?: number }
   /**
    * Has the netlink worker apply these kernel changes in order. `record` is first saved in the run directory (write,
    * then rename), so that the next daemon can recover if this one is killed halfway. If a step fails and `undo` is

@@ -364,7 +364,8 @@ export type Input =
    * `hostDelayMs` is the time that a link probe has waited in the two daemons and their sockets.
    */
   | { kind: 'frame-received'; nic: string; bytes: Uint8Array; hostDelayMs?: Ms }
-  | { kind: 'echo-answered'; nic: string; target: string }
+  /** `id` is that of the `send-echo` action. Recordings of versions before 0.5.0 do not have it. */
+  | { kind: 'echo-answered'; nic: string; target: string; id?: number }
   /**
    * The result of `change-host`. `failed` identifies the step that failed, if any, and `undone` is whether the
    * completed steps were rolled back.

@@ -70,6 +70,7 @@ import {
   type HealthContextWithoutActions,
 } from './state.js';
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
+import { measureTargetReply } from './target-loss.js';
 import { followUpTargetReply } from './target-requests.js';
 import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
@@ -200,7 +201,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'echo-answered': {
       const nic = state.nics[input.nic];
       if (nic === undefined) countDroppedInput(state, 'unknown-nic');
-      else handleTargetReply(context, nic, input.target, 'echo');
+      else handleTargetReply(context, nic, input.target, 'echo', input.id);
       return;
     }
     case 'check-answered':
@@ -400,9 +401,17 @@ function mayChangeVerdict(state: HealthState, nic: NicState, ownSender: string |
   return !plain(nic) || (ownSender !== null && !plain(state.nics[ownSender]!));
 }
 
-function handleTargetReply(context: HealthContext, nic: NicState, target: string, to: 'echo' | 'probe'): void {
+function handleTargetReply(
+  context: HealthContext,
+  nic: NicState,
+  target: string,
+  to: 'echo' | 'probe',
+  id?: number,
+): void {
   const { state } = context;
   const net = state.nets[nic.net]!;
+  const tracker = nic.targets[target];
+  if (tracker && measureTargetReply(context, { nic, target: tracker }, to, id)) return;
   const endsSilence = recordTargetReply(context, nic, target, to);
   followUpTargetReply(context, nic, target);
   if (!endsSilence) return;

@@ -4,6 +4,7 @@ import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
 import type { StandbyFault } from '../status-details.js';
+import type { TargetQuality } from './target-loss.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;
@@ -100,6 +101,8 @@ export interface PingTargetTracker extends LossEstimate {
   pingsOwed?: number;
   /** During a loss test, whether the latest request of each kind was answered, and when any last was. */
   witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
+  /** The measurement of loss and round-trip time. It is absent before the first request. */
+  quality?: TargetQuality;
 }
 
 export interface NicState {

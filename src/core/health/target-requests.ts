@@ -21,6 +21,7 @@ import type { NetState, NicState, PingTargetTracker, RequestPace, RequestSender 
 import { isUnderTest, recordWitnessRequest } from './quality/witness.js';
 import { NEVER, nicsWithCarrier, type HealthContext } from './state.js';
 import { buildTargetSolicitation, isLinkLocal, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
+import { advanceTargetMeasurement, needsTargetProbes, openTargetRequest } from './target-loss.js';
 import { admitRequest } from './target-rate.js';
 import {
   hasAnsweringPingTarget,
@@ -82,6 +83,7 @@ export function probePingTargets(context: HealthContext, net: NetState): boolean
     pathsByNic.push(paths);
   }
   for (const paths of pathsByNic) sendRound(context, net, paths);
+  for (const paths of pathsByNic) for (const path of paths) advanceTargetMeasurement(context, path);
   return missed;
 }
 
@@ -108,6 +110,7 @@ function discardPendingRequests(nic: NicState): void {
     target.askedAt = Math.min(target.askedAt, target.answeredAt);
     delete target.waitingPace;
     delete target.isPingPending;
+    if (target.quality) target.quality.open = [];
   }
 }
 
@@ -233,7 +236,8 @@ function pingAndPlan(context: HealthContext, net: NetState, path: Path): Request
   }
   const isPinged = (isTested || now >= (target.pingsRestUntil ?? NEVER)) && mayResolve(path, now);
   if (isPinged) sendPing(context, path);
-  return isPinged && !target.shunsEchoes && !isTested ? null : { pace, waitsForHolder: false };
+  const isPingEnough = isPinged && !target.shunsEchoes && !isTested && !needsTargetProbes(context, target);
+  return isPingEnough ? null : { pace, waitsForHolder: false };
 }
 
 /** Returns whether a ping may be sent although the kernel may have to broadcast for the target's MAC address first. */
@@ -252,7 +256,12 @@ function sendPing(context: HealthContext, { nic, address, target }: Path): void 
   if (!target.pingsOwed) target.askedAt = context.now;
   target.isPingPending = true;
   recordWitnessRequest(context, nic, target, 'echo');
-  context.out.push({ kind: 'send-echo', nic: nic.nic, target: address });
+  context.out.push({
+    kind: 'send-echo',
+    nic: nic.nic,
+    target: address,
+    id: openTargetRequest(target, 'echo', context.now),
+  });
 }
 
 /** Returns the request of a NIC that has no address to ping from. */
@@ -358,6 +367,7 @@ function sendRequest(context: HealthContext, path: Path, pace: RequestPace, { is
   }
   target.askedAt = target.requestedAt = now;
   recordWitnessRequest(context, nic, target, 'probe');
+  openTargetRequest(target, 'probe', now);
   out.push({
     kind: 'send-frame',
     nic: nic.nic,

@@ -182,7 +182,7 @@ export function reportedPingTargetState(
 }
 
 /** Returns whether the target's silence counts as evidence. */
-function isSilenceEvidence({ byProbe, owesProbes, sender, answersUnowned }: PingTargetTracker): boolean {
+export function isSilenceEvidence({ byProbe, owesProbes, sender, answersUnowned }: PingTargetTracker): boolean {
   return !byProbe || (sender === 'unowned' ? answersUnowned === true : owesProbes);
 }
 

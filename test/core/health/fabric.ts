@@ -160,6 +160,8 @@ export class Fabric {
   answersEcho: (from: string) => boolean = () => true;
   arpRequests = 0;
   targetAlive = true;
+  /** The extra time that the targets take to answer pings, and ARP or NDP. */
+  targetDelayMs = { echo: 0, probe: 0 };
   loss = 0;
   jitterMs = 0;
   /** The extra delay of a frame that is longer than a normal poll frame. */
@@ -321,7 +323,7 @@ export class Fabric {
       case 'send-frame':
         return this.#transmit(host.name, action.nic, action.bytes);
       case 'send-echo':
-        return this.#echo(host, action.nic, action.target);
+        return this.#echo(host, action);
       case 'journal':
         host.journal.push(action.entry);
         return;
@@ -369,7 +371,8 @@ export class Fabric {
       )
         continue;
       const late = bytes.length > POLL_LENGTH_MAX ? this.longLateMs : 0;
-      const queueMs = this.cards.find(({ key }) => key === from)?.queueMs ?? 0;
+      const queueMs =
+        from === 'target' ? this.targetDelayMs.probe : (this.cards.find(({ key }) => key === from)?.queueMs ?? 0);
       const delay = TRANSIT_MS + late + queueMs + (this.jitterMs > 0 ? this.random() * this.jitterMs : 0);
       this.#later(delay, () => {
         if (!to.carrier) return;
@@ -383,12 +386,12 @@ export class Fabric {
     return this.targetAlive && card.carrier && !card.dropOut && this.#joined(card.switch, this.options.side ?? 'A');
   }
 
-  #echo(host: FabricHost, nic: string, target: string): void {
-    const card = this.card(`${host.name}/${nic}`);
+  #echo(host: FabricHost, action: Extract<Action, { kind: 'send-echo' }>): void {
+    const card = this.card(`${host.name}/${action.nic}`);
     this.sent++;
     if (!this.#reachesTarget(card) || card.dropIn || this.#lost(card, 'lossOut') || this.#lost(card, 'lossIn')) return;
     if (!this.answersEcho(card.key)) return;
-    this.#later(2 * TRANSIT_MS, () => host.handleInput({ kind: 'echo-answered', nic, target }));
+    this.#later(2 * TRANSIT_MS + this.targetDelayMs.echo, () => host.handleInput({ ...action, kind: 'echo-answered' }));
   }
 
   #askTarget(card: FabricNic, bytes: Uint8Array): void {

@@ -167,8 +167,7 @@ export class HeartbeatNode {
       else if (action.kind === 'send-datagram') this.wire.carry(this, action);
       else if (action.kind === 'send-serial') this.wire.carryOverLine(this, action.bytes);
       else if (action.kind === 'send-echo' && this.wire.answers(this.name, action.nic)) {
-        const { nic, target } = action;
-        this.wire.later(2 * this.wire.transitMs, () => this.handleInput({ kind: 'echo-answered', nic, target }));
+        this.wire.later(2 * this.wire.transitMs, () => this.handleInput({ ...action, kind: 'echo-answered' }));
       }
     }
   }
