@@ -18,7 +18,7 @@ import {
   type ConfigFileCommand,
   type MoveNotification,
 } from './protocol.js';
-import { isReleasedVersion, isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
+import { isReleasedVersion, isUnknownField, isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
 
 /** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
 export class NoDaemon extends Error {
@@ -124,9 +124,15 @@ export class Control {
     return answer.clusterFile;
   }
 
-  /** Returns the loss and latency of the last day. Throws `Refused` if batond is too old to keep them. */
+  /**
+   * Returns the loss and latency of the paths. Version 0.4.0 answers with the last day, whatever the query's range and
+   * period. Throws `Refused` if batond is too old to keep a history.
+   */
   async linkHistory(query: LinkHistoryQuery = {}): Promise<LinkHistory> {
-    const answer = await this.#singleRequest({ ask: 'link-history', ...query }).catch((error: Error) => {
+    const { spanMs, stepMs, ...path } = query;
+    const answer = await this.#singleRequest({ ask: 'link-history', ...query }, true).catch((error: Error) => {
+      if (isUnknownField(error) && (spanMs ?? stepMs) !== undefined)
+        return this.#singleRequest({ ask: 'link-history', ...path });
       if (!isUnknownRequest(error)) throw error;
       throw new Refused('this batond is an older version, which keeps no history of links; restart it to upgrade it');
     });

@@ -3,7 +3,8 @@ import type { JournalLine } from '../../client/document.js';
 import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
-import { matchesFilter, parseTime } from '../event-filter.js';
+import { matchesFilter } from '../event-filter.js';
+import { parseSinceFlag } from '../since-flag.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
 import { eventText } from '../../render/text/events-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
@@ -82,14 +83,4 @@ export default class Events extends BatonCommand {
     });
     return flags.follow ? undefined : kept;
   }
-}
-
-/** Parses `--since` into milliseconds since 1970. Throws `CommandFailure` if the value is invalid. */
-function parseSinceFlag(text: string | undefined): number | undefined {
-  const ms = text === undefined ? undefined : parseTime(text, Date.now());
-  if (ms !== null) return ms;
-  throw new CommandFailure(
-    `--since: found "${text}"; expected a duration such as 10m, 2h or 7d, or a UTC time such as 05:20, today or 2026-11-01T14:00`,
-    EXIT.usage,
-  );
 }

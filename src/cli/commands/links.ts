@@ -1,19 +1,21 @@
 import { Flags } from '@oclif/core';
 import type { DaemonStatus } from '../../client/document.js';
-import type { LinkHistory } from '../../client/link-history.js';
+import type { Control } from '../../client/control.js';
+import { DAY_MS, LINK_HISTORY_MAX_MS, MINUTE_MS, type LinkHistory } from '../../client/link-history.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { LinkQualityStatus } from '../../core/link-status.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
-import { BatonCommand, EXIT } from '../command.js';
+import { BatonCommand, CommandFailure, EXIT } from '../command.js';
 import { readConfigOrAskDaemon } from '../readable-config.js';
 import { measureConnectivity } from '../../render/text/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
 import { linksText } from '../../render/text/links-text.js';
 import { connectivityMatrixText } from '../../render/text/matrix-text.js';
-import { linkHistoryText } from '../output/link-history-text.js';
+import { parseSinceFlag } from '../since-flag.js';
+import { linkHistoryText, lossEpisodeText, worstPathsFirst } from '../output/link-history-text.js';
 import { nicsToJson, type NicJson } from '../output/status-document.js';
-import { colorizerFor } from '../../render/text/colors.js';
+import { colorizerFor, type Colorizer } from '../../render/text/colors.js';
 
 interface LinksJson {
   node: string;
@@ -31,6 +33,17 @@ function linksToJson(daemon: DaemonStatus): LinksJson {
   return { node, nics: nicsToJson(daemon, Date.now()), paths, quality };
 }
 
+/** The history tells when the loss began on this many paths. */
+const EPISODES_SHOWN = 4;
+
+/** Throws `CommandFailure` if the history cannot reach back to that time. */
+function historySpanMs(since: string): number {
+  const spanMs = MINUTE_MS * Math.round((Date.now() - parseSinceFlag(since)!) / MINUTE_MS);
+  if (spanMs > 0 && spanMs <= LINK_HISTORY_MAX_MS) return spanMs;
+  const expected = `a time between one minute and ${LINK_HISTORY_MAX_MS / DAY_MS} days ago`;
+  throw new CommandFailure(`--since: found "${since}"; expected ${expected}`, EXIT.usage);
+}
+
 export default class Links extends BatonCommand {
   static override summary = "Show details of this node's interfaces and heartbeat paths";
   static override description = `Each interface is shown with its speed, error counters and switch port, and with the loss, round-trip time and jitter of its paths. With --matrix, every interface in the cluster briefly sends poll frames, and the command shows the loss and round-trip time between all interfaces. If frames are lost, it names the likely cause (an interface, one direction of a link, a switch or a trunk) and exits with code ${EXIT.degraded}.`;
@@ -38,6 +51,7 @@ export default class Links extends BatonCommand {
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --matrix',
     '<%= config.bin %> <%= command.id %> --history',
+    '<%= config.bin %> <%= command.id %> --history --since 30d',
   ];
   static override enableJsonFlag = true;
   static override flags = {
@@ -46,15 +60,24 @@ export default class Links extends BatonCommand {
       description: 'Show the loss and latency of each path in the last 24 hours',
       exclusive: ['matrix'],
     }),
+    since: Flags.string({
+      description:
+        'Start the history at this time instead: a duration such as 2h or 90d, or a UTC date such as 2026-11-01',
+      helpValue: '<time>',
+      dependsOn: ['history'],
+    }),
   };
 
   async run(): Promise<LinksJson> {
     const { flags } = await this.parse(Links);
     const paint = colorizerFor(process.stdout);
+    const range = flags.since === undefined ? {} : { spanMs: historySpanMs(flags.since) };
     return this.withDaemon(flags['run-dir'], async (control) => {
       if (flags.history) {
-        const history = await control.linkHistory();
-        for (const line of linkHistoryText(history, paint)) this.log(line);
+        const history = await control.linkHistory(range);
+        if (flags.since !== undefined && history.spanMs === undefined)
+          this.warn('This batond is an older version, which has only the last 24 hours. Restart it to upgrade it.');
+        if (!this.jsonEnabled()) await this.showHistory(control, history, paint);
         return { ...linksToJson(await control.status()), history };
       }
       if (!flags.matrix) {
@@ -74,6 +97,18 @@ export default class Links extends BatonCommand {
       if (matrix.some(hasFault)) process.exitCode = EXIT.degraded;
       return { ...linksToJson(daemon), matrix };
     });
+  }
+
+  private async showHistory(control: Control, history: LinkHistory, paint: Colorizer): Promise<void> {
+    for (const line of linkHistoryText(history, paint)) this.log(line);
+    const lossy = worstPathsFirst(history).filter(({ total }) => total.lossRatio > 0);
+    if (lossy.length > 0) this.log('');
+    const { spanMs } = history;
+    for (const { from, to } of lossy.slice(0, EPISODES_SHOWN)) {
+      const { paths, until } = await control.linkHistory({ from, to, ...(spanMs !== undefined && { spanMs }) });
+      const text = paths[0] && lossEpisodeText(paths[0], until);
+      if (text) this.log(text);
+    }
   }
 
   /**

@@ -1,97 +1,159 @@
 /**
- * Samples the loss and latency of every path once a minute, and appends them to the link history. It runs in the main
- * thread and keeps no history in memory.
+ * Records the loss and latency of every path, and answers queries about them. The samples of the last minutes are in
+ * memory, and older ones are in the tiers. It runs in the main thread, so all reading is done in short slices.
+ *
+ *   table of paths ─▶ samples ─▶ minutes ─▶ 10 minutes ─▶ hours ─▶ 6 hours
  */
-import { mergePoints, LINK_HISTORY_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
-import { measuredPaths, pathKey, ProbeCounters } from '../../render/measured-paths.js';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
 import type { Ms } from '../../core/input.js';
-import type { NodeStatus } from '../../core/status.js';
-import { ResilientLogFile } from '../logging/resilient-log-file.js';
-import {
-  encodeRecord,
-  HISTORY_FILE_NAME,
-  HISTORY_FILES_KEPT,
-  readLinkHistory,
-  type PathPoint,
-} from './history-file.js';
+import { Period, periodEnd } from './periods.js';
+import { queryHistory } from './query.js';
+import { decodeRecord, encodeRecord, timeOfRecord } from './record.js';
+import { PathSampler, SAMPLE_EACH_MS, type PathTable } from './sampler.js';
+import { Tier, TIERS, type RecordSource } from './tier.js';
+import { coarsen, importReleasedFiles } from './upkeep.js';
 
-const SAMPLE_EACH_MS: Ms = 60_000;
-/** The first sample only reads the counters, so it is taken as soon as the paths are known. */
-const FIRST_SAMPLE_MS: Ms = 10_000;
-const FILE_SIZE = '1M';
-/** A day must fit into the rotated files. A cluster with many paths therefore combines several samples in one record. */
-const BYTES_PER_DAY = 3_500_000;
+export const HISTORY_FOLDER = 'links';
+/** The first samples follow each other more quickly, so that a chart has data soon after the start. */
+const EARLY_SAMPLES = { count: 4, eachMs: 2000 };
+const MINUTES_OF_SAMPLES = 10;
+/** This many minutes wait in memory while the disk is full or does not answer. */
+const UNWRITTEN_MINUTES_MAX = 60;
+const SLICE_MS: Ms = 4;
 
 export class LinkHistoryLog {
   readonly #stateDir: string;
-  readonly #status: () => Promise<Pick<NodeStatus, 'now' | 'nets'>>;
-  readonly #counters = new ProbeCounters();
-  /** It is opened for the first record, so that a node without paths has no file. */
-  #file: ResilientLogFile | undefined;
+  readonly #tiers: Tier[];
+  readonly #sampler = new PathSampler();
+  /** The encoded samples, grouped by minute. The last group is the current minute. */
+  #samples: string[][] = [];
+  #unwritten: string[] = [];
+  /** Only one job uses the files at a time. */
+  #jobs: Promise<unknown> = Promise.resolve();
+  #isWriting = false;
+  #hasImported = false;
+  /** The end of the period of the second tier in which the tiers were last filled. */
+  #coarsenedIn = 0;
+  #sliceEnd = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** The time of the previous sample, on the monotonic clock. */
-  #sampledAt = 0;
-  /** The samples that have not been written, and the time that they cover. */
-  readonly #pending = new Map<string, PathPoint>();
-  #pendingMs: Ms = 0;
-  /** The size of the previous record, which decides when the next is due. */
-  #recordBytes = 0;
+  #isClosed = false;
 
-  constructor(stateDir: string, status: () => Promise<Pick<NodeStatus, 'now' | 'nets'>>) {
+  /** With `readTable`, the history takes its samples by itself. */
+  constructor(stateDir: string, readTable?: () => Promise<PathTable>) {
     this.#stateDir = stateDir;
-    this.#status = status;
-    this.#schedule(FIRST_SAMPLE_MS);
+    this.#tiers = TIERS.map((settings) => new Tier(join(stateDir, HISTORY_FOLDER), settings));
+    if (readTable !== undefined) this.#scheduleSample(readTable, 0);
   }
 
-  read(query: LinkHistoryQuery): Promise<LinkHistory> {
-    return readLinkHistory(this.#stateDir, query, Date.now());
+  /** Takes a sample at the wall-clock time `now`. The result resolves when any complete minute has been written. */
+  async add(table: PathTable, now: number): Promise<void> {
+    const last = this.#samples.at(-1)?.at(-1);
+    const isMinuteOver = last !== undefined && periodEnd(timeOfRecord(last), MINUTE_MS) !== periodEnd(now, MINUTE_MS);
+    if (isMinuteOver) this.#endMinute();
+    const points = this.#sampler.sample(table, now);
+    if (this.#samples.length === 0) this.#samples.push([]);
+    if (points.length > 0) this.#samples.at(-1)!.push(encodeRecord({ at: now, points }));
+    if (!isMinuteOver || this.#isWriting) return;
+    this.#isWriting = true;
+    await this.#run(() => this.#write(now));
+    this.#isWriting = false;
   }
 
-  async close(): Promise<void> {
+  /** Throws if the query's range is too long. */
+  read(query: LinkHistoryQuery, now?: number): Promise<LinkHistory> {
+    return this.#run(async () => {
+      const until = now ?? Date.now();
+      if (!this.#hasImported) await this.#write(until);
+      await this.#pause();
+      const [minutes, ...coarser] = this.#tiers;
+      const sources = [
+        inMemory(SAMPLE_EACH_MS, this.#samples.flat()),
+        inMemory(MINUTE_MS, [...this.#unwritten, ...this.#currentMinute()]),
+        minutes!,
+        ...coarser,
+      ];
+      return queryHistory(sources, query, until, this.#pause);
+    });
+  }
+
+  /** Interrupts any long job, because a restarted batond must be running again before its lease expires. */
+  async close(now = Date.now()): Promise<void> {
     clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#writePending();
-    await this.#file?.close();
+    this.#isClosed = true;
+    this.#endMinute();
+    if (this.#unwritten.length > 0) await this.#run(() => this.#write(now));
+    await this.#jobs;
   }
 
-  #schedule(ms: Ms): void {
-    this.#timer = setTimeout(() => void this.#sample(), ms).unref();
+  #scheduleSample(readTable: () => Promise<PathTable>, taken: number): void {
+    const sample = async (): Promise<void> => {
+      const table = await readTable().catch(() => null);
+      if (this.#isClosed) return;
+      this.#scheduleSample(readTable, taken + 1);
+      if (table !== null) await this.add(table, Date.now());
+    };
+    const delayMs = taken < EARLY_SAMPLES.count ? EARLY_SAMPLES.eachMs : SAMPLE_EACH_MS;
+    this.#timer = setTimeout(() => void sample(), delayMs).unref();
   }
 
-  async #sample(): Promise<void> {
-    const status = await this.#status().catch(() => null);
-    if (this.#timer === undefined) return;
-    this.#schedule(SAMPLE_EACH_MS);
-    if (status === null) return;
-    this.#addSamples(status);
-    if (this.#pendingMs / LINK_HISTORY_MS >= this.#recordBytes / BYTES_PER_DAY) this.#writePending();
+  /** Returns the record of the current minute, if it has any samples. */
+  #currentMinute(): string[] {
+    const records = (this.#samples.at(-1) ?? []).flatMap((line) => decodeRecord(line) ?? []);
+    const at = records.at(-1)?.at;
+    if (at === undefined) return [];
+    const period = new Period();
+    for (const { points } of records) period.add(points);
+    const points = period.take(at);
+    // A sample has too few probes to stand for the worst loss, unless it shows a dead path.
+    for (const { point } of points) if (point.peakLossRatio < 1) point.peakLossRatio = point.lossRatio;
+    return [encodeRecord({ at, points })];
   }
 
-  #addSamples(status: Pick<NodeStatus, 'now' | 'nets'>): void {
-    const [at, spanMs] = [Date.now(), Math.round(status.now - this.#sampledAt)];
-    this.#sampledAt = status.now;
-    for (const { from, to, added, roundTripMs, jitterMs = 0 } of this.#counters.update(measuredPaths(status))) {
-      if (added === undefined || added.sent === 0) continue;
-      // A probe can be counted as sent in one sample, and as lost in the next.
-      const lossRatio = Math.min(1, added.lost / added.sent);
-      const latency = roundTripMs === undefined || lossRatio === 1 ? {} : { roundTripMs, jitterMs };
-      const sample = { at, spanMs, lossRatio, peakLossRatio: lossRatio, ...latency };
-      const earlier = this.#pending.get(pathKey({ from, to }));
-      const point = earlier ? mergePoints([earlier.point, sample], at) : sample;
-      this.#pending.set(pathKey({ from, to }), { from, to, point });
+  #endMinute(): void {
+    this.#unwritten = [...this.#unwritten, ...this.#currentMinute()].slice(-UNWRITTEN_MINUTES_MAX);
+    this.#samples = [...this.#samples.slice(-MINUTES_OF_SAMPLES), []];
+  }
+
+  async #write(now: number): Promise<void> {
+    const [minutes, next] = this.#tiers as [Tier, Tier];
+    try {
+      if (!this.#hasImported) await importReleasedFiles(this.#stateDir, minutes, now, this.#pause);
+      this.#hasImported = true;
+      for (const line of this.#unwritten) {
+        await minutes.append([line]);
+        this.#unwritten = this.#unwritten.filter((other) => other !== line);
+      }
+      // A period is complete only when its last minute has been written.
+      const oldest = this.#unwritten[0] ?? this.#samples.at(-1)?.[0];
+      const writtenUntil = oldest === undefined ? now : Math.min(now, timeOfRecord(oldest));
+      if (this.#isClosed || this.#coarsenedIn === periodEnd(writtenUntil, next.periodMs)) return;
+      await coarsen(this.#tiers, writtenUntil, this.#pause);
+      this.#coarsenedIn = periodEnd(writtenUntil, next.periodMs);
+    } catch {
+      // The next minute tries again. The event log is in the same directory, and raises an alarm if that is not writable.
     }
-    if (this.#pending.size > 0) this.#pendingMs += spanMs;
   }
 
-  #writePending(): void {
-    if (this.#pending.size === 0) return;
-    const record = encodeRecord(Date.now(), this.#pendingMs, [...this.#pending.values()]);
-    this.#recordBytes = Buffer.byteLength(record);
-    // Write errors are ignored, because the event log is in the same directory and raises an alarm for them.
-    const rotation = { path: this.#stateDir, size: FILE_SIZE, rotate: HISTORY_FILES_KEPT };
-    this.#file ??= new ResilientLogFile(HISTORY_FILE_NAME, rotation, () => undefined);
-    this.#file.write(record);
-    this.#pending.clear();
-    this.#pendingMs = 0;
+  #run<T>(job: () => Promise<T>): Promise<T> {
+    const result = this.#jobs.then(job);
+    this.#jobs = result.catch(() => undefined);
+    return result;
   }
+
+  readonly #pause = async (): Promise<void> => {
+    if (this.#isClosed) throw new Error('batond is shutting down');
+    if (performance.now() < this.#sliceEnd) return;
+    await nextTurn();
+    this.#sliceEnd = performance.now() + SLICE_MS;
+  };
+}
+
+function inMemory(periodMs: Ms, lines: readonly string[]): RecordSource {
+  return {
+    periodMs,
+    start: () => Promise.resolve(lines.length === 0 ? Infinity : timeOfRecord(lines[0]!) - 1),
+    lines: (after, until) => lines.filter((line) => timeOfRecord(line) > after && timeOfRecord(line) <= until),
+  };
 }

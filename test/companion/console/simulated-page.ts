@@ -21,7 +21,7 @@ import { deriveConsoleToken } from '../../../src/companion/console/token.js';
 import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
 import type { AccessLevel } from '../../../src/companion/console/protocol.js';
 import { ControlServer } from '../../../src/daemon/control/control-server.js';
-import { readLinkHistory } from '../../../src/daemon/link-history/history-file.js';
+import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
@@ -134,7 +134,7 @@ export async function startSimulatedConsole(
       followers.add(onLine);
       return () => void followers.delete(onLine);
     },
-    linkHistory: (query) => readLinkHistory(folder, query, Date.now()),
+    linkHistory: (query) => new LinkHistoryLog(folder).read(query),
     clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });

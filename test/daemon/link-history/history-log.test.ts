@@ -1,125 +1,216 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { HOUR_MS } from '../../../src/client/link-history.js';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import {
+  DAY_MS,
+  HOUR_MS,
+  mergePoints,
+  MINUTE_MS,
+  type LinkHistoryPoint,
+  type LinkHistoryQuery,
+} from '../../../src/client/link-history.js';
 import type { PathQualityStatus } from '../../../src/core/link-status.js';
 import type { NetStatus } from '../../../src/core/status.js';
-import { HISTORY_FILE_NAME, readLinkHistory } from '../../../src/daemon/link-history/history-file.js';
-import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
+import { HISTORY_FOLDER, LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
+import { ANSWER_POINTS_MAX } from '../../../src/daemon/link-history/query.js';
+import { encodeRecord } from '../../../src/daemon/link-history/record.js';
+import type { PathTable } from '../../../src/daemon/link-history/sampler.js';
+import { Tier, TIER_BYTES_MAX, TIERS } from '../../../src/daemon/link-history/tier.js';
 import { cleanPaths } from '../../render/text/lossy-status.js';
+import { storeFullHistory } from './stored-history.js';
 
 const PATH = { from: 'alpha/eth0', to: 'beta/eth0' };
-type Counts = [sent: number, lost: number];
+const START = Date.UTC(2026, 0, 1);
+type Row = Partial<PathQualityStatus> | null;
+const DEAD: Row = { state: 'dead', lossRatio: 1 };
+const UNKNOWN: Row = null;
 let folder: string;
+let history: LinkHistoryLog;
+let now: number;
+let probes: number;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-links-'));
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  history = new LinkHistoryLog(folder);
+  now = START;
+  probes = 0;
 });
 afterEach(() => {
   vi.useRealTimers();
   rmSync(folder, { recursive: true });
 });
 
-/** Runs a daemon's history for one sample of each of the counts. Null stands for a status request that fails. */
-async function run(
-  samples: (Counts | null)[],
-  paths: PathQualityStatus[] = cleanPaths(Object.values(PATH)),
-): Promise<void> {
-  let taken = 0;
-  const log = new LinkHistoryLog(folder, () => {
-    const counts = samples[taken++];
-    if (!counts) return Promise.reject(new Error('batond is shutting down'));
-    const quality = { paths: paths.map((path) => ({ ...path, sent: counts[0], lost: counts[1] })) };
-    // Two networks share a standby, and so report the same paths.
-    return Promise.resolve({ now: Date.now(), nets: [{ quality }, { quality }] as NetStatus[] });
+function tableWith(row: Row): PathTable {
+  const quality = {
+    paths: row === UNKNOWN ? [] : [{ ...cleanPaths(Object.values(PATH))[0]!, sent: (probes += 3), ...row }],
+  };
+  // Two networks share a standby, and so report the same paths.
+  return { now: now - START, nets: [{ quality }, { quality }] as NetStatus[] };
+}
+
+async function sample(rows: readonly Row[]): Promise<void> {
+  for (const row of rows) {
+    now += 5000;
+    await history.add(tableWith(row), now);
+  }
+}
+
+const minutes = (count: number, row: Row = {}): Row[] => Array.from({ length: 12 * count }, () => row);
+const pointsOf = async (query: LinkHistoryQuery = {}): Promise<LinkHistoryPoint[]> =>
+  (await history.read({ ...PATH, ...query }, now)).paths[0]?.points ?? [];
+const losses = async (query: LinkHistoryQuery = {}): Promise<number[]> =>
+  (await pointsOf(query)).map(({ lossRatio }) => lossRatio);
+const measuredMs = async (query: LinkHistoryQuery): Promise<number> => mergePoints(await pointsOf(query), now).spanMs;
+const fileSizes = (): number[] =>
+  readdirSync(join(folder, HISTORY_FOLDER)).map((name) => statSync(join(folder, HISTORY_FOLDER, name)).size);
+
+async function restart(): Promise<void> {
+  await history.close(now);
+  history = new LinkHistoryLog(folder);
+}
+
+describe('the samples', () => {
+  // prettier-ignore
+  test.each<[string, [sent: number, lost: number][], number[]]>([
+    ['ignore the loss of the distant past', [[900, 90], [930, 90], [1030, 95]], [0, 0, 0.05]],
+    ['follow counters that restart', [[900, 90], [20, 2]], [0, 0.1]],
+    ['do not count a late frame twice', [[0, 0], [100, 2], [200, 1], [300, 2]], [0.02, 0, 0]],
+    ['wait for the next probe', [[0, 0], [30, 0], [30, 0]], [0]],
+  ])('%s', async (_, counts, expected) => {
+    await sample(counts.map(([sent, lost]) => ({ sent, lost })));
+    expect(await losses({ stepMs: 5000 })).toEqual(expected);
   });
-  await vi.advanceTimersByTimeAsync(10_000 + (samples.length - 1) * 60_000);
-  await log.close();
-  expect(taken).toBe(samples.length);
-}
 
-async function losses(query: object = PATH): Promise<number[]> {
-  const { paths } = await readLinkHistory(folder, query, Date.now());
-  return paths[0]?.points.map(({ lossRatio }) => lossRatio) ?? [];
-}
+  test('begin within seconds, and continue after a request that fails', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now });
+    const readTable = vi.fn(() => Promise.resolve(tableWith({}))).mockRejectedValueOnce(new Error('stopping'));
+    history = new LinkHistoryLog(folder, readTable);
+    await vi.advanceTimersByTimeAsync(4000);
+    expect((await history.read({})).paths).toMatchObject([{ ...PATH, points: [{ roundTripMs: 0.21 }] }]);
+    await history.close();
+  });
 
-// prettier-ignore
-test.each<[string, (Counts | null)[], number[]]>([
-  ['ignores the loss before the first sample', [[900, 90], [930, 90], [1030, 95]], [0, 0.05]],
-  ['follows counters that restart', [[900, 90], [20, 2]], [0.1]],
-  ['does not count a late frame twice', [[0, 0], [100, 2], [200, 1], [300, 2]], [0.02, 0, 0]],
-  ['has no point for a minute without probes', [[0, 0], [30, 0], [30, 0]], [0]],
-  ['continues after a failed status request', [[0, 0], null, [50, 5]], [0.1]],
-])('the history %s', async (_, samples, expected) => {
-  await run(samples);
-  expect(await losses()).toEqual(expected);
-});
+  test('record a dead path as total loss without a latency, and an unknown one not at all', async () => {
+    await sample([...minutes(1), ...minutes(1, DEAD), ...minutes(1, UNKNOWN), ...minutes(1)]);
+    const points = await pointsOf();
+    expect(points.map(({ at, lossRatio }) => [(at - START) / MINUTE_MS, lossRatio])).toEqual([
+      [1, 0],
+      [2, 1],
+      [4, 0],
+    ]);
+    expect(points[1]).toEqual({ at: START + 2 * MINUTE_MS, spanMs: MINUTE_MS, lossRatio: 1, peakLossRatio: 1 });
+  });
 
-const HALF_LOST: Counts[] = [
-  [0, 0],
-  [30, 15],
-];
+  test('count the silence before a path is declared dead as loss', async () => {
+    await sample([{ sent: 9 }, { sent: 9 }, DEAD]);
+    expect((await pointsOf({ stepMs: 5000 })).at(-1)).toMatchObject({ spanMs: 10_000, lossRatio: 1 });
+  });
 
-test('an hour is averaged over time, so that a test with many probes does not dominate it', async () => {
-  await run([
-    [0, 0],
-    [30, 0],
-    [6030, 1200],
-  ]);
-  const { paths } = await readLinkHistory(folder, {}, Date.now());
-  expect(paths).toHaveLength(2);
-  expect(paths[0]!.points).toEqual([
-    { at: Date.now(), spanMs: 120_000, lossRatio: 0.1, peakLossRatio: 0.2, roundTripMs: 0.21, jitterMs: 0.03 },
-  ]);
-});
+  test('are averaged over time, so that a test with many probes does not dominate a minute', async () => {
+    await sample([...minutes(1), ...minutes(1).slice(1), { sent: 6069, lost: 3600 }]);
+    expect((await pointsOf())[1]).toMatchObject({ spanMs: MINUTE_MS, lossRatio: 0.05, peakLossRatio: 0.05 });
+  });
 
-test('the history survives a restart, damaged lines and another format, and ends after a day', async () => {
-  await run(HALF_LOST);
-  const file = join(folder, HISTORY_FILE_NAME);
-  const line = readFileSync(file, 'utf8').replace(/"at":\d+/, `"at":${Date.now() - 1}`);
-  const damage = [
-    ['"format":1', '"format":2'],
-    ['[0,1,', '[0,9,'],
-    ['0.5', '"x"'],
-    ['0.5', '7'],
-    ['"nics"', '"n"'],
-  ];
-  appendFileSync(
-    file,
-    `${damage.map(([good, bad]) => line.replace(good!, bad!)).join('')}null\n\0\0${line.slice(0, 40)}`,
-  );
-  await run([
-    [0, 0],
-    [30, 3],
-  ]);
-  expect(await losses()).toEqual([0.5, 0.1]);
-  vi.advanceTimersByTime(24 * HOUR_MS - 1);
-  expect(await losses()).toEqual([0.1]);
-});
-
-test('a file that can be neither written nor read causes no error', async () => {
-  mkdirSync(join(folder, HISTORY_FILE_NAME));
-  await run(HALF_LOST);
-  expect(await losses()).toEqual([]);
+  test('give the spread of the round-trip time', async () => {
+    await sample([...minutes(1), ...[9, 1, 2, 3, 4, 80, 5, 6, 7, 8, 10, 11].map((roundTripMs) => ({ roundTripMs }))]);
+    expect((await pointsOf())[1]!.spreadMs).toEqual([1, 3, 6, 9, 80]);
+  });
 });
 
 test(
-  'a large cluster keeps a whole day in bounded space, and the peak of a bad minute',
-  { timeout: 120_000 },
+  'every resolution has the whole time once, with the worst loss and latency, even after a crash',
+  { timeout: 60_000 },
   async () => {
-    const nics = Array.from({ length: 14 }, (_, i) => `node${i}/eth0`);
-    const minutes = 36 * 60;
-    await run(
-      Array.from({ length: minutes }, (_, i) => [30 * i, i < minutes - 100 ? 0 : 15]),
-      cleanPaths(nics),
-    );
-    const bytes = readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
-    expect(readdirSync(folder)).toContain(`${HISTORY_FILE_NAME}.4`);
-    expect(bytes).toBeLessThan(5.5e6);
-    const { points } = (await readLinkHistory(folder, { from: nics[0]!, to: nics[1]! }, Date.now())).paths[0]!;
-    expect(points.reduce((sum, { spanMs }) => sum + spanMs, 0)).toBeGreaterThanOrEqual(24 * HOUR_MS);
-    expect(points.map(({ peakLossRatio }) => peakLossRatio).filter(Boolean)).toEqual([0.5]);
+    await sample([...minutes(7), DEAD, { roundTripMs: 80 }, ...minutes(400)]);
+    // The daemon is killed, and loses the two samples of its current minute.
+    history = new LinkHistoryLog(folder);
+    await sample(minutes(31));
+    for (const stepMs of [5000, 2 * MINUTE_MS, HOUR_MS, 2 * HOUR_MS, DAY_MS]) {
+      const total = mergePoints(await pointsOf({ stepMs }), now);
+      // The first sample of each run counts for one second instead of five.
+      expect(total).toMatchObject({ spanMs: now - START - 18_000, peakLossRatio: 1 });
+      expect(total.spreadMs).toEqual([0.21, 0.21, 0.21, 0.21, 80]);
+      expect(total.lossRatio * total.spanMs).toBeCloseTo(5000, -2);
+    }
   },
 );
+
+test('the history survives a restart, damaged lines and an unknown format', async () => {
+  await sample(minutes(1, DEAD));
+  await restart();
+  const file = join(folder, HISTORY_FOLDER, '1m-2026-01-01T00.jsonl');
+  const line = readFileSync(file, 'utf8').replace(/"at":\d+/, `"at":${now - 1}`);
+  const damage = [
+    ['"format":2', '"format":3'],
+    ['[0,1,', '[0,9,'],
+    ['1]]', '"x"]]'],
+    ['1]]', '7]]'],
+    [',1]]', ']]'],
+    ['"nics"', '"n"'],
+  ];
+  const damaged = damage.map(([good, bad]) => line.replace(good!, bad!));
+  appendFileSync(file, `${damaged.join('')}null\n\0\0${line.slice(0, 60)}`);
+  await sample(minutes(1));
+  await restart();
+  expect(await losses()).toEqual([1, 0]);
+  expect((await history.read({}, now)).paths).toMatchObject([{ points: [{ spanMs: 112_000 }] }]);
+});
+
+test('minutes wait in memory while they cannot be written', async () => {
+  writeFileSync(join(folder, HISTORY_FOLDER), '');
+  await sample(minutes(25));
+  expect(await losses()).toHaveLength(25);
+  rmSync(join(folder, HISTORY_FOLDER));
+  await sample(minutes(1));
+  await restart();
+  expect(await measuredMs({ stepMs: HOUR_MS })).toBe(26 * MINUTE_MS - 4000);
+});
+
+test.each([
+  ['ahead', 3650 * DAY_MS],
+  ['back', -3650 * DAY_MS],
+])('a clock that jumps ten years %s for a while erases nothing', async (_, jumpMs) => {
+  await sample(minutes(25));
+  for (const stepMs of [jumpMs, -jumpMs]) {
+    await restart();
+    now += stepMs;
+    await sample(minutes(25));
+  }
+  for (const stepMs of [MINUTE_MS, HOUR_MS]) expect(await measuredMs({ stepMs })).toBe(50 * MINUTE_MS - 8000);
+});
+
+test(
+  'a dead minute is still known after 120 days, when only coarse records of it remain',
+  { timeout: 60_000 },
+  async () => {
+    const lines = Array.from({ length: 120 }, (_, i) => {
+      const [at, loss] = [START + i * DAY_MS + HOUR_MS, Number(i === 0)];
+      const point = { at, spanMs: MINUTE_MS, lossRatio: loss, peakLossRatio: loss };
+      return encodeRecord({ at, points: [{ ...PATH, point }] });
+    });
+    await new Tier(join(folder, HISTORY_FOLDER), TIERS[0]!).append(lines);
+    now += 120 * DAY_MS + 1;
+    expect(await losses({ spanMs: 121 * DAY_MS })).toEqual([1, ...lines.slice(1).map(() => 0)]);
+    expect(readdirSync(join(folder, HISTORY_FOLDER)).filter((name) => name.includes('2026-01-01'))).toEqual([]);
+    await expect(history.read({ spanMs: 401 * DAY_MS }, now)).rejects.toThrow('spanMs must be at most');
+  },
+);
+
+test('272 paths keep 90 days in bounded space, and a query lets other work run', { timeout: 60_000 }, async () => {
+  await storeFullHistory(folder, 17, now);
+  expect(fileSizes().reduce((sum, size) => sum + size)).toBeGreaterThan(6 * TIER_BYTES_MAX);
+  let turns = 0;
+  let counter = setImmediate(function count() {
+    turns++;
+    counter = setImmediate(count);
+  });
+  const { paths, stepMs } = await history.read({ spanMs: 90 * DAY_MS, stepMs: 1000 }, now);
+  clearImmediate(counter);
+  expect(turns).toBeGreaterThan(10);
+  expect(fileSizes().reduce((sum, size) => sum + size)).toBeLessThanOrEqual(4 * TIER_BYTES_MAX);
+  expect(paths).toHaveLength(272);
+  expect(paths.length * paths[0]!.points.length).toBeLessThanOrEqual(ANSWER_POINTS_MAX);
+  expect(stepMs).toBeLessThan(DAY_MS);
+  expect(mergePoints(paths[0]!.points, now).spanMs).toBeGreaterThan(89.9 * DAY_MS);
+});

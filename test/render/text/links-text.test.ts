@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest';
-import { linkHistoryText } from '../../../src/cli/output/link-history-text.js';
-import { HOUR_MS } from '../../../src/client/link-history.js';
 import type { LinkFaultStatus, LinkQualityStatus } from '../../../src/core/link-status.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render/text/connectivity.js';
@@ -130,25 +128,4 @@ test('the matrix of a large network fits into 100 columns and has every path', (
 
 test('loss is rounded, but never to zero', () => {
   expect([0, 0.0001, 0.001, 0.052, 0.204, 1].map(formatLoss)).toEqual(['0%', '<0.1%', '0.1%', '5.2%', '20%', '100%']);
-});
-
-test('the history lists the worst path first, with a mark for each hour', () => {
-  const hour = (ago: number, loss: number) => ({
-    at: -ago * HOUR_MS,
-    spanMs: HOUR_MS,
-    lossRatio: loss / 10,
-    peakLossRatio: loss,
-    roundTripMs: 0.2,
-    jitterMs: 0.01,
-  });
-  const paths = [
-    { from: 'alpha/eth0', to: 'beta/eth0', points: [hour(0, 0)] },
-    { from: 'beta/eth0', to: 'alpha/eth0', points: [hour(23, 0.2), hour(2, 0.02), hour(1, 0.002), hour(0, 0)] },
-  ];
-  expect(linkHistoryText({ until: 0, paths }, noColors).join('\n')).toMatchInlineSnapshot(`
-    "sender      receiver    loss  worst  round trip   jitter  24 h ago             now
-    beta/eth0   alpha/eth0  0.6%    20%     0.20 ms  0.01 ms  █....................▄▂_
-    alpha/eth0  beta/eth0     0%     0%     0.20 ms  0.01 ms  ......................._
-    Each mark is the worst loss in one hour:  _ none   ▂ under 1%   ▄ under 5%   █ more   . not measured"
-  `);
 });
