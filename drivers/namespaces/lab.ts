@@ -49,7 +49,7 @@ import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbe
 import { kernelLabUnavailableReason } from './prerequisites.js';
 import { runningProgramPids, installLabProgram, injectProgramFault } from './programs.js';
 import { injectReachabilityFault } from './reachability-faults.js';
-import { injectDuplicationOrReordering, startFrameRecorder } from './relay.js';
+import { injectRelayedFault, startFrameRecorder } from './relay.js';
 import { EmulatedSerialLine } from './serial-line.js';
 import { LabHttpServices } from './services.js';
 import {
@@ -343,6 +343,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'switch-mute':
       case 'flap':
       case 'client-off':
+      case 'limit-pings':
         return injectWireFault(this.#wire, fault);
       case 'block':
       case 'split':
@@ -393,7 +394,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         return installLaterFile(fault, this.#laterFiles.get(fault.node), this.#daemon(fault.node));
       case 'duplicate':
       case 'reorder':
-        return injectDuplicationOrReordering(this.#wire, fault);
+      case 'delay':
+        return injectRelayedFault(this.#wire, fault);
       case 'replay':
         await this.#recorders.get(fault.switch)?.replay();
         return null;
@@ -439,7 +441,6 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'clog-trunk':
       case 'corrupt':
       case 'saturate':
-      case 'delay':
       case 'disk-read-only':
       case 'disk-torn':
       case 'disk-slow':

@@ -10,10 +10,10 @@ import type { Fault } from '../scenario/scenario.js';
 import { NetworkProbeProcess, compileProber } from './prober.js';
 import { runIpBatch, loadNftRules } from './shell.js';
 import { SWITCH_BRIDGE_NAME } from './topology.js';
-import { nodeAndClientCables, type UndoFault, type LabNetwork } from './wire-faults.js';
+import { nodeAndClientCables, trunkEnds, type UndoFault, type LabNetwork } from './wire-faults.js';
 import { cableAtNic, switchPorts, type SwitchPort } from './wiring.js';
 
-type Disturbance = Extract<Fault, { fault: 'duplicate' | 'reorder' }>;
+type Disturbance = Extract<Fault, { fault: 'duplicate' | 'reorder' | 'delay' }>;
 
 /** The maximum delay of a reordered frame. */
 const LATE_MAX_MS = 30;
@@ -27,6 +27,7 @@ interface RelayedPort {
 }
 
 function relayedPorts(wire: LabNetwork, fault: Disturbance): RelayedPort[] {
+  if ('trunk' in fault && fault.trunk !== undefined) return trunkEnds(wire.wiring, fault.trunk).map((port) => ({ port }));
   if (!fault.at) return nodeAndClientCables(wire).map(({ port }) => ({ port }));
   const cable = cableAtNic(wire.wiring, fault.at);
   // Frames that this NIC sends leave the switch by the other ports.
@@ -34,9 +35,9 @@ function relayedPorts(wire: LabNetwork, fault: Disturbance): RelayedPort[] {
   return [{ port: cable.port }, ...others.map((port) => ({ port, from: cable.mac }))];
 }
 
-export async function injectDuplicationOrReordering(wire: LabNetwork, fault: Disturbance): Promise<UndoFault> {
+export async function injectRelayedFault(wire: LabNetwork, fault: Disturbance): Promise<UndoFault> {
   const statement = fault.fault === 'duplicate' ? 'dup' : 'fwd';
-  const lateMaxMs = fault.fault === 'duplicate' ? 0 : LATE_MAX_MS;
+  const lateMs = fault.fault === 'delay' ? `${fault.byMs}-${fault.byMs}` : fault.fault === 'reorder' ? LATE_MAX_MS : 0;
   const relayed = relayedPorts(wire, fault);
   const id = relays++;
   const undo: UndoFault[] = [];
@@ -48,10 +49,10 @@ export async function injectDuplicationOrReordering(wire: LabNetwork, fault: Dis
       namespace,
       here.flatMap(({ port }) => [`tuntap add dev ${tapOf(port)} mode tap`, `link set ${tapOf(port)} up`]),
     );
-    const args = here.flatMap(({ port }) => ['relay', tapOf(port), port.name, String(lateMaxMs)]);
+    const args = here.flatMap(({ port }) => ['relay', tapOf(port), port.name, String(lateMs)]);
     const relay = await NetworkProbeProcess.start(await compileProber(), namespace, name, args);
     // nft accepts only 0 to 99 in this comparison, so 100 percent omits it.
-    const chance = fault.percent === 100 ? '' : `numgen random mod 100 < ${fault.percent} `;
+    const chance = fault.fault === 'delay' || fault.percent === 100 ? '' : `numgen random mod 100 < ${fault.percent} `;
     const chains = here.map(
       ({ port, from }) =>
         `chain ${port.name} { type filter hook egress device "${port.name}" priority 10;\n` +

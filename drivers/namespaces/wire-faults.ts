@@ -3,7 +3,7 @@
  * cut and frames are dropped at the switch's end, so nothing changes in the node's own namespace.
  */
 import type { Fault, LossFault } from '../scenario/scenario.js';
-import { SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
+import { PING_BURST, SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import { runIpBatch, loadNftRules } from './shell.js';
 import type { NamespaceResolver } from './topology.js';
 import {
@@ -32,6 +32,7 @@ export type WireFault = Extract<
       | 'switch-mute'
       | 'flap'
       | 'client-off'
+      | 'limit-pings'
       | 'block'
       | 'split';
   }
@@ -173,12 +174,17 @@ function lossRule({ percent, frames }: LossFault): string {
   return `${size}${ppm === 1_000_000 ? '' : `numgen random mod 1000000 < ${ppm} `}drop`;
 }
 
-/** Returns the port through which the second switch of `A-B` is connected to the first. Either order names a trunk. */
-function farPortOfTrunk({ trunks }: CablingPlan, name: string): SwitchPort {
+/** Returns the two ports of the trunk `A-B`. Either order names a trunk. */
+export function trunkEnds({ trunks }: CablingPlan, name: string): readonly SwitchPort[] {
   const [near, far] = name.split('-');
   const ends = trunks.find((trunk) => [name, `${far}-${near}`].includes(trunk.name))?.ends;
   if (!ends) throw new Error(`the topology has no trunk "${name}"`);
-  return ends.find((port) => port.switch === far)!;
+  return ends;
+}
+
+/** Returns the port through which the second switch of `A-B` is connected to the first. */
+function farPortOfTrunk(wiring: CablingPlan, name: string): SwitchPort {
+  return trunkEnds(wiring, name).find((port) => port.switch === name.split('-')[1])!;
 }
 
 function lossFilters(wire: LabNetwork, fault: LossFault): Filter[] {
@@ -262,6 +268,12 @@ export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promi
     case 'client-off': {
       const cable = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
       return filter(wire, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);
+    }
+    case 'limit-pings': {
+      const { port } = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
+      const limit = `limit rate over ${fault.perSecond}/second burst ${PING_BURST} packets drop`;
+      const rule = `icmp type echo-request ${limit}; icmpv6 type echo-request ${limit}`;
+      return filter(wire, [{ port, hooks: ['egress'], rule }]);
     }
     case 'loss':
       return injectLoss(wire, fault);

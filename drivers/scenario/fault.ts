@@ -17,6 +17,9 @@ import {
 } from './fault-argument.js';
 import { UnknownFaultError } from './scenario-error.js';
 
+/** The number of pings that a client under `limit-pings` answers at once after a pause. */
+export const PING_BURST = 5;
+
 const nic = requiredArg('at', parseNicRef);
 /** An optional NIC argument. If it is omitted, the fault affects every cable. */
 const maybeNic = optionalArg('at', parseNicRef);
@@ -26,6 +29,8 @@ const client = requiredArg('client', anyStringParser('the client'));
 const address = requiredArg('address', anyStringParser('the address'));
 const bridge = requiredArg('switch', anyStringParser('the switch'));
 const trunk = requiredArg('trunk', anyStringParser('the trunk (such as left-right)'));
+/** If both are omitted, the fault affects every cable. */
+const cableOrTrunk = [optionalArg('at', parseNicRef, { form: /\./ }), optionalArg('trunk', trunk.read, { form: /-/ })] as const;
 const device = requiredArg('device', anyStringParser('the fence device'));
 const pack = requiredArg('package', anyStringParser('the package'));
 const command = requiredArg('command', oneOf('start', 'halt', 'monitor'));
@@ -83,8 +88,7 @@ const FAULTS = {
    */
   loss: [
     requiredArg('percent', percentageParser(FRACTIONAL_PERCENTAGE)),
-    optionalArg('at', parseNicRef, { form: /\./ }),
-    optionalArg('trunk', trunk.read, { form: /-/ }),
+    ...cableOrTrunk,
     optionalArg('direction', direction.read, { form: /^(in|out|both)$/ }),
     optionalArg('frames', () => 'large' as const, { form: /^large$/ }),
     optionalArg('forMs', parseDurationArg, { keyword: 'for' }),
@@ -125,6 +129,8 @@ const FAULTS = {
   ],
   /** Drops all frames to and from the client, to simulate a ping target that dies. */
   'client-off': [client],
+  /** Makes the client answer only that many pings a second from all hosts together, as a router does. */
+  'limit-pings': [client, requiredArg('perSecond', positiveIntegerParser('the number of pings a second'))],
   /** Sends SIGKILL to the daemon. Healing starts it again. */
   kill: [node],
   /**
@@ -161,8 +167,8 @@ const FAULTS = {
    * works only in the simulator.
    */
   corrupt: [requiredArg('percent', percentageParser()), maybeNic],
-  /** Delays each frame by the given time. It works only in the simulator. */
-  delay: [requiredArg('byMs', parseDurationArg), maybeNic],
+  /** Delays each frame by the given time in each direction, on the cable of a NIC, on a trunk, or on every cable. */
+  delay: [requiredArg('byMs', parseDurationArg), ...cableOrTrunk],
   /** Delivers the given percentage of frames out of order. */
   reorder: [requiredArg('percent', percentageParser()), maybeNic],
   /** Resends, once, all baton frames that this switch has seen since the scenario began. */

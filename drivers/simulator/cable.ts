@@ -52,6 +52,8 @@ export class Cable {
   longest = Infinity;
   /** Injected fault: the extra delay that is added to each frame. */
   delayMs: Ms = 0;
+  /** IP packets cross every cable at once, so this delay is added to the round trip of a daemon's ping afterwards. */
+  pingDelayMs: Ms = 0;
   readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   /**
@@ -175,6 +177,7 @@ export class Cable {
     if (frameLength(frame) > this.longest) return;
     if (this.#losses.length > 0 && this.#loses(frame, towards)) return;
     const end = this.ends[towards];
+    if (frame.packet?.trace.delayMs !== undefined) frame.packet.trace.delayMs += this.pingDelayMs;
     if (frame.packet !== undefined) end.receive(frame, hops + 1);
     else if (this.#saturations[towards] > 0) this.#enqueue(towards, frame, hops + 1);
     else this.#deliver(end, frame, hops + 1);

@@ -584,11 +584,11 @@ export class SimulatorDriver implements Driver {
     const source = nic ? host.sourceFor(nic, target) : null;
     if (!nic || source === null) return;
     const answered = (): void => {
-      host.sim.clock.after(ECHO_MS, () =>
+      host.sim.clock.after(ECHO_MS + trace.delayMs!, () =>
         this.#deliver({ kind: 'echo-answered', nic: name, target, ...(id !== undefined && { id }) }),
       );
     };
-    const trace: PacketTrace = { answered, chance: null, counted: [] };
+    const trace: PacketTrace = { answered, chance: null, counted: [], delayMs: 0 };
     host.send({ family: ipFamily(target), source, destination: target, what: 'echo', trace }, nic);
   }
 }

@@ -9,13 +9,14 @@ import {
   type LossFault,
   type NicRef,
 } from '../scenario/scenario.js';
+import { PING_BURST } from '../scenario/fault.js';
 import type { Ms } from '../../src/core/input.js';
 import { programsOfPackage } from '../../src/core/takeover/program/stack.js';
 import { setNicAdminDown, setNicAdminUp } from './addresses.js';
 import { injectFenceFault } from './fence-programs.js';
 import type { Cable, EndIndex } from './cable.js';
 import type { Bridge } from './bridge.js';
-import type { Host } from './host.js';
+import type { Host, PacketFilter } from './host.js';
 import { ifdown } from './ifupdown.js';
 import type { Nic } from './nic.js';
 import type { Network } from './network.js';
@@ -92,7 +93,7 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'clog-trunk':
       return getOrThrow(network.trunks, fault.trunk, 'trunk').clog();
     case 'delay':
-      return delay(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.byMs);
+      return delay(network, fault);
     case 'loss':
       return injectLoss(network, fault);
     case 'saturate':
@@ -107,6 +108,8 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       return null;
     case 'client-off':
       return drop(getOrThrow(network.clients, fault.client, 'client').nic.cable!, 'both');
+    case 'limit-pings':
+      return limitPings(getOrThrow(network.clients, fault.client, 'client').host, fault.perSecond);
     case 'admin-down':
     case 'delete':
     case 'rename':
@@ -280,11 +283,27 @@ function dropBetween(network: Network, trunk: string): HealFault {
   return () => cable.drop(towards, false);
 }
 
-function delay(cables: Cable[], byMs: Ms): HealFault {
-  for (const cable of cables) cable.delayMs = byMs;
-  return () => {
-    for (const cable of cables) cable.delayMs = 0;
+function delay(network: Network, { at, trunk, byMs }: Extract<Fault, { fault: 'delay' }>): HealFault {
+  const named = trunk !== undefined ? trunkBetween(network, trunk).cable : at && cableAt(network, at);
+  const set = (ms: Ms): void => {
+    for (const cable of named ? [named] : allCables(network)) cable.delayMs = ms;
+    if (named) named.pingDelayMs = ms;
   };
+  set(byMs);
+  return () => set(0);
+}
+
+function limitPings({ sim, filters }: Host, perSecond: number): HealFault {
+  let [tokens, at] = [PING_BURST, sim.clock.now];
+  const filter: PacketFilter = ({ what }, hook) => {
+    if (hook !== 'input' || what !== 'echo') return false;
+    [tokens, at] = [Math.min(PING_BURST, tokens + ((sim.clock.now - at) * perSecond) / 1000), sim.clock.now];
+    if (tokens < 1) return true;
+    tokens--;
+    return false;
+  };
+  filters.add(filter);
+  return () => filters.delete(filter);
 }
 
 function injectLoss(network: Network, fault: LossFault): HealFault | null {

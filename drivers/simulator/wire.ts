@@ -70,6 +70,8 @@ export type TrafficEvent =
 export interface PacketTrace {
   /** Called when the reply reaches the sender. */
   answered: () => void;
+  /** The sum of the delays on the way. It is absent if the sender does not measure it. */
+  delayMs?: Ms;
   /**
    * The product of the probabilities of passing each lossy cable. If it is null, loss is decided at random on each
    * cable instead.
