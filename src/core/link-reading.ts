@@ -1,5 +1,5 @@
 /** Defines how the driver reports the speed, counters and switch port of the local NICs. */
-import type { LinkDetails } from './link-status.js';
+import type { LinkDetails, SwitchPort } from './link-status.js';
 import type { Ms } from './time.js';
 
 /** What the kernel and LLDP report about one network device. A device without carrier has no speed, duplex or neighbor. */
@@ -8,6 +8,8 @@ export interface DeviceReading extends Omit<LinkDetails, 'ports'> {
   ifindex: number;
   /** Set if the device has no cable of its own, like a bond, a veth or a paravirtual NIC. Its speed is not negotiated. */
   isVirtual?: true;
+  /** Every LLDP neighbor that may be a switch. A recording of version 0.4.0 has `neighbor` instead. */
+  neighbors?: SwitchPort[];
   /** The numbers of bytes received and sent. */
   bytes?: { rx: number; tx: number };
 }

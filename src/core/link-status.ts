@@ -85,7 +85,7 @@ export interface SwitchPort {
   port: string;
   /** Some switches send another one on each port. Use `isSameSwitch` or `nameSwitches` to compare switches. */
   chassisId: string;
-  /** These fields are absent if the switch does not send them, or if the node runs version 0.4.0. */
+  /** The ID and the description are absent if they are the same as `port`. Version 0.4.0 has none of these three fields. */
   portId?: string;
   portDescription?: string;
   managementAddress?: string;
@@ -97,6 +97,8 @@ export interface LinkDetails {
   duplex?: 'full' | 'half';
   errors?: { rx: number; tx: number; rxCrc: number; rxDropped: number; txDropped: number };
   neighbor?: SwitchPort;
+  /** Present instead of `neighbor` if several devices may be the switch. It has the names of the first few. */
+  candidates?: string[];
   /** The ports of a bond or team, by name. */
   ports?: Record<string, Omit<LinkDetails, 'ports'>>;
 }

@@ -6,6 +6,7 @@ import type { SwitchPort } from './link-status.js';
 
 const FACTORY_NAME =
   /^(switch|router|localhost|sonic|cumulus|mikrotik|routeros|openwrt|ubnt|huawei|h3c|hpe?|os10|dell|amnesiac|none|\(none\))(\.|$)/i;
+const DOMAIN_NAME = /\.[a-z]{2,}$/i;
 const MAC = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/;
 /** The ports of a switch take their MAC addresses from one block, which is no larger than this. */
 const MAC_BLOCK = 1024;
@@ -17,6 +18,8 @@ export function isSameSwitch(a: SwitchPort, b: SwitchPort): boolean {
   if (!MAC.test(a.chassisId) || !MAC.test(b.chassisId)) return false;
   if (a.managementAddress !== undefined && b.managementAddress !== undefined)
     return a.managementAddress === b.managementAddress;
+  // Only an administrator gives a switch a domain.
+  if (DOMAIN_NAME.test(a.switch)) return true;
   const macNumber = ({ chassisId }: SwitchPort): number => parseInt(chassisId.replaceAll(':', ''), 16);
   return Math.abs(macNumber(a) - macNumber(b)) < MAC_BLOCK;
 }
@@ -26,13 +29,14 @@ export function isSameSwitch(a: SwitchPort, b: SwitchPort): boolean {
  * share a system name get a chassis ID in parentheses. No name is a built-in property of objects, so it can be a key.
  */
 export function nameSwitches(ports: readonly SwitchPort[]): (port: SwitchPort) => string {
+  const byChassis = new Map<string, SwitchPort[]>();
+  for (const port of ports) byChassis.set(port.chassisId, [...(byChassis.get(port.chassisId) ?? []), port]);
   const switches: SwitchPort[][] = [];
   // The order makes the result the same on every node.
-  const orderOf = ({ chassisId, port }: SwitchPort): string => `${chassisId} ${port}`;
-  for (const port of [...ports].sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1))) {
-    const known = switches.find((members) => belongsTo(members, port));
-    if (known === undefined) switches.push([port]);
-    else known.push(port);
+  for (const [, chassis] of [...byChassis].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const known = switches.find((members) => areOneSwitch(members, chassis));
+    if (known === undefined) switches.push(chassis);
+    else known.push(...chassis);
   }
   const names = new Map<string, string>();
   for (const members of switches) {
@@ -43,7 +47,8 @@ export function nameSwitches(ports: readonly SwitchPort[]): (port: SwitchPort) =
   return (port) => names.get(port.chassisId) ?? port.switch;
 }
 
-function belongsTo(members: readonly SwitchPort[], port: SwitchPort): boolean {
-  if (members.some(({ chassisId }) => chassisId === port.chassisId)) return true;
-  return members.every((member) => member.port !== port.port) && members.some((member) => isSameSwitch(member, port));
+function areOneSwitch(some: readonly SwitchPort[], others: readonly SwitchPort[]): boolean {
+  const holdsForAnyPair = (test: (a: SwitchPort, b: SwitchPort) => boolean): boolean =>
+    some.some((a) => others.some((b) => test(a, b)));
+  return holdsForAnyPair(isSameSwitch) && !holdsForAnyPair((a, b) => a.port === b.port);
 }

@@ -116,8 +116,8 @@ export class LinkReader {
       known = { mode: readLinkMode(link), validUntil: now + MODE_LIFETIME_MS };
       this.#devices.set(ifindex, known);
     }
-    const neighbor = carrier ? this.#neighbors.get(ifindex) : undefined;
-    return { name, ifindex, ...known.mode, ...this.#readCounters(ifindex), ...(neighbor && { neighbor }) };
+    const neighbors = carrier ? this.#neighbors.get(ifindex) : [];
+    return { name, ifindex, ...known.mode, ...this.#readCounters(ifindex), ...(neighbors.length > 0 && { neighbors }) };
   }
 
   #joinLldpGroup(ifindex: number): void {

@@ -1,12 +1,18 @@
-/** Remembers the switch port that each device last heard from, for as long as the switch says. */
+/**
+ * Remembers the switch ports that each device has heard from, for as long as their switches say. A device can hear
+ * several, because many unmanaged switches forward LLDP.
+ */
 import type { Ms } from '../../../src/core/input.js';
 import { isDeepEqual } from '../../../src/core/equality.js';
 import type { SwitchPort } from '../../../src/core/link-status.js';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
 
+/** Forged frames cannot make the table of a device grow beyond this. */
+export const NEIGHBORS_MAX = 64;
+
 export class LldpNeighbors {
-  /** There is one entry for each ifindex, so that forged frames cannot make the table grow. */
-  readonly #entries = new Map<number, { neighbor: SwitchPort; portId: string; expiresAt: Ms }>();
+  /** The entries by ifindex, and then by chassis ID and port ID. */
+  readonly #devices = new Map<number, Map<string, { neighbor: SwitchPort; expiresAt: Ms }>>();
   readonly #isOwnMac: (mac: string) => boolean;
   readonly #onChange: () => void;
 
@@ -15,30 +21,36 @@ export class LldpNeighbors {
     this.#onChange = onChange;
   }
 
-  get(ifindex: number): SwitchPort | undefined {
-    return this.#entries.get(ifindex)?.neighbor;
+  get(ifindex: number): SwitchPort[] {
+    return [...(this.#devices.get(ifindex)?.values() ?? [])].map(({ neighbor }) => neighbor);
   }
 
   handleFrame(ifindex: number, bytes: Uint8Array, now: Ms): void {
     const heard = decodeLldp(bytes);
-    if (heard === null || heard.isEndStation) return;
+    if (heard === null) return;
     const { neighbor, portId, ttlMs, sourceMac } = heard;
     // An unmanaged switch returns the frames of this host's own lldpd, which may change its source MAC on a bond.
     if (this.#isOwnMac(sourceMac) || this.#isOwnMac(neighbor.chassisId)) return;
-    const known = this.#entries.get(ifindex);
-    if (ttlMs === 0) {
-      if (known?.neighbor.chassisId === neighbor.chassisId && known.portId === portId) this.forget(ifindex);
+    if (!this.#devices.has(ifindex)) this.#devices.set(ifindex, new Map());
+    const entries = this.#devices.get(ifindex)!;
+    const key = `${neighbor.chassisId}\n${portId}`;
+    if (ttlMs === 0 || heard.isEndStation) {
+      if (entries.delete(key)) this.#onChange();
       return;
     }
-    this.#entries.set(ifindex, { neighbor, portId, expiresAt: now + ttlMs });
+    const known = entries.get(key);
+    if (known === undefined && entries.size >= NEIGHBORS_MAX) return;
+    entries.set(key, { neighbor, expiresAt: now + ttlMs });
     if (!isDeepEqual(known?.neighbor, neighbor)) this.#onChange();
   }
 
   expire(now: Ms): void {
-    for (const [ifindex, { expiresAt }] of this.#entries) if (expiresAt <= now) this.forget(ifindex);
+    for (const entries of this.#devices.values())
+      for (const [key, { expiresAt }] of entries) if (expiresAt <= now && entries.delete(key)) this.#onChange();
   }
 
   forget(ifindex: number): void {
-    if (this.#entries.delete(ifindex)) this.#onChange();
+    if (this.#devices.get(ifindex)?.size) this.#onChange();
+    this.#devices.delete(ifindex);
   }
 }

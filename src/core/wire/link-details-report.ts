@@ -11,10 +11,28 @@ export const LINK_DETAILS_PART_KIND = 11;
 
 export type SharedLinkDetails = LinkDetails & { isActive?: true };
 
-/** Encodes a report. The ports of a bond are left out if they do not fit in a part. */
+export const CANDIDATES_MAX = 3;
+
+const OPTIONAL_PORT_FIELDS = ['portId', 'portDescription', 'managementAddress'] as const;
+/** A report that does not fit in a part leaves out ever more fields. */
+const OMISSIONS = [
+  ['portId', 'portDescription'],
+  [...OPTIONAL_PORT_FIELDS, 'candidates'],
+  ['ports'],
+  ['ports', 'neighbor', 'candidates'],
+];
+
 export function encodeLinkDetailsReport(nic: string, details: SharedLinkDetails): HeartbeatPart | null {
-  const bytes = encodeJsonPart({ nic, ...details }) ?? encodeJsonPart({ nic, ...details, ports: undefined });
+  const report = { nic, ...details };
+  let bytes = encodeJsonPart(report);
+  for (const omitted of OMISSIONS) bytes ??= encodeJsonPart(without(report, omitted));
   return bytes && { kind: LINK_DETAILS_PART_KIND, bytes };
+}
+
+function without(value: unknown, fields: readonly string[]): unknown {
+  if (!isRecord(value)) return value;
+  const kept = Object.entries(value).filter(([field]) => !fields.includes(field));
+  return Object.fromEntries(kept.map(([field, inner]) => [field, without(inner, fields)]));
 }
 
 /** Decodes a report, and leaves out invalid fields. Returns null if it names no NIC. */
@@ -32,18 +50,26 @@ export function decodeLinkDetailsReport(bytes: Uint8Array): { nic: string; detai
 
 function readDetails(value: unknown): LinkDetails {
   if (!isRecord(value)) return {};
-  const { speedMbps, duplex } = value;
+  const { speedMbps, duplex, candidates } = value;
   const neighbor = readSwitchPort(value['neighbor']);
   return {
     ...(typeof speedMbps === 'number' && Number.isSafeInteger(speedMbps) && speedMbps > 0 && { speedMbps }),
     ...((duplex === 'full' || duplex === 'half') && { duplex }),
     ...(neighbor && { neighbor }),
+    ...(Array.isArray(candidates) && { candidates: candidates.slice(0, CANDIDATES_MAX).map(text) }),
   };
 }
 
+const text = (field: unknown): string => (typeof field === 'string' ? sanitizeUntrustedText(field) : '');
+
 function readSwitchPort(value: unknown): SwitchPort | null {
   if (!isRecord(value)) return null;
-  const text = (field: unknown): string => (typeof field === 'string' ? sanitizeUntrustedText(field) : '');
-  const found = { switch: text(value['switch']), port: text(value['port']), chassisId: text(value['chassisId']) };
-  return Object.values(found).includes('') ? null : found;
+  const found: SwitchPort = {
+    switch: text(value['switch']),
+    port: text(value['port']),
+    chassisId: text(value['chassisId']),
+  };
+  if (Object.values(found).includes('')) return null;
+  for (const field of OPTIONAL_PORT_FIELDS) if (text(value[field]) !== '') found[field] = text(value[field]);
+  return found;
 }

@@ -50,7 +50,9 @@ function nicAgeList(heard: Record<string, number>, paint: Colorizer): string[] {
 }
 
 function linkSummary(link: LinkDetails): string {
-  return [formatSpeed(link), link.neighbor && formatSwitchPort(link.neighbor)].filter(Boolean).join(', ');
+  const { neighbor, candidates } = link;
+  const unknown = candidates && `switch port unknown, because LLDP comes from several ports (${candidates.join(', ')})`;
+  return [formatSpeed(link), neighbor ? formatSwitchPort(neighbor) : unknown].filter(Boolean).join(', ');
 }
 
 function linkRows(link: LinkDetails = {}): string[] {

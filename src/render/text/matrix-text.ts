@@ -2,7 +2,7 @@
 import type { PathQualityStatus } from '../../core/link-status.js';
 import type { Colorizer } from './colors.js';
 import { pathLookup, type NetworkConnectivity } from './connectivity.js';
-import { formatLatency, formatLoss, formatSpeed } from './link-words.js';
+import { formatLatency, formatLoss, formatPort, formatSpeed } from './link-words.js';
 import { lossCaveat, lossFindings } from './loss-findings.js';
 import { formatTable, visibleWidth } from './table.js';
 import { LINE_WIDTH, wrapWords } from './wrap.js';
@@ -75,7 +75,7 @@ function linkTable({ nics, links = {} }: NetworkConnectivity, paint: Colorizer):
       name,
       formatSpeed(details),
       details.neighbor?.switch ?? '',
-      details.neighbor?.port ?? '',
+      details.neighbor ? formatPort(details.neighbor) : '',
     ]);
   });
   if (rows.every(([, ...details]) => details.join('') === '')) return [];

@@ -141,7 +141,24 @@ describe('the reports to peers', () => {
   });
 });
 
-it('a node of the cluster is not a switch', () => {
-  read({ neighbor: { ...neighbor, switch: 'beta.example.com' } });
-  expect(alpha.status().nics[1]!.link).toEqual({});
+it.each<[string[], object]>([
+  [['beta.example.com'], {}],
+  [['beta', 'sw-a'], { neighbor }],
+  [['sw-b', 'sw-a'], { candidates: ['sw-a', 'sw-b'] }],
+])('of the neighbors %j, only a sole candidate that is not a node is the switch', (names, link) => {
+  read({ neighbors: names.map((name) => ({ ...neighbor, switch: name })) });
+  expect(alpha.status().nics[1]!.link).toEqual(link);
+  wire.run(1000);
+  expect(wire.peers['beta']!.status().peers[0]!.links).toEqual({ eth1: { ...link, isActive: true } });
+});
+
+it('long reports of several NICs all reach the peer', () => {
+  const long = { ...neighbor, switch: '交'.repeat(64), portDescription: '换'.repeat(60) };
+  const links = ['eth0', 'eth1'].map((nic, i) => ({ nic, device: { name: nic, ifindex: 2 + i, neighbors: [long] } }));
+  alpha.handleInput({ kind: 'links-read', readAt: wire.now, links });
+  wire.run(3000);
+  expect(wire.peers['beta']!.status().peers[0]!.links).toMatchObject({
+    eth0: { neighbor: long },
+    eth1: { neighbor: long },
+  });
 });

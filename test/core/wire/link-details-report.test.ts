@@ -22,3 +22,10 @@ it('invalid and unknown fields are left out, and text is sanitized again', () =>
   });
   expect(decodeLinkDetailsReport(encodeJsonPart([])!)).toBeNull();
 });
+
+it('descriptions are left out before the ports of a bond are', () => {
+  const described = { ...neighbor, portDescription: 'ü'.repeat(64), managementAddress: '10.0.0.9' };
+  const ports = { eth0: { neighbor: described }, eth1: { neighbor: described } };
+  const { details } = decodeLinkDetailsReport(encodeLinkDetailsReport('bond0', { ports })!.bytes)!;
+  expect(details.ports?.['eth1']?.neighbor).toEqual({ ...neighbor, managementAddress: '10.0.0.9' });
+});

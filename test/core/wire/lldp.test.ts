@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
+import { formatPort } from '../../../src/render/text/link-words.js';
 import { CHASSIS, lldpFrame, PORT, TTL_120, type TestTlv } from './lldp-frames.js';
 
 const MAC = '02:00:00:00:00:aa';
@@ -26,10 +27,55 @@ it.each<[string, TestTlv[], string, string]>([
   ['an address is formatted', [[1, 5, 1, 10, 0, 0, 1], PORT, TTL_120], '10.0.0.1', 'Gi1/0/7'],
   ['a binary ID is shown in hex', [CHASSIS, [2, 7, 0, 200], TTL_120], MAC, '00c8'],
   ['a terminating zero is dropped', [CHASSIS, [2, 5, 'e1', 0], TTL_120, [5, 'sw', 0]], 'sw', 'e1'],
-  ['control characters are replaced', [CHASSIS, PORT, TTL_120, [5, '\x1b[2Ja\r\n`b\u202e']], '?[2Ja ?b???', 'Gi1/0/7'],
+  ['control characters are replaced', [CHASSIS, PORT, TTL_120, [5, '\x1b[2Ja\r\n`b\u202e']], '?[2Ja ?b?', 'Gi1/0/7'],
+  ['UTF-8 is kept', [CHASSIS, [2, 7, 'Büro 3'], TTL_120, [5, '交换机-Köln']], '交换机-Köln', 'Büro 3'],
+  ['invalid UTF-8 is replaced', [CHASSIS, PORT, TTL_120, [5, 'K', 0xf6, 'ln']], 'K?ln', 'Gi1/0/7'],
+  ['invisible characters are replaced', [CHASSIS, PORT, TTL_120, [5, 'a\u200b\u3164\u2028\x9b']], 'a????', 'Gi1/0/7'],
+  [
+    'no character is cut in half',
+    [CHASSIS, PORT, TTL_120, [5, `x${'𠀀'.repeat(70)}`]],
+    `x${'𠀀'.repeat(63)}`,
+    'Gi1/0/7',
+  ],
   ['a long name is cut', [CHASSIS, PORT, TTL_120, [5, 'x'.repeat(511)]], 'x'.repeat(64), 'Gi1/0/7'],
 ])('%s', (_, tlvs, name, port) => {
   expect(decodeLldp(lldpFrame(tlvs))?.neighbor).toMatchObject({ switch: name, port });
+});
+
+it.each<[TestTlv[], string]>([
+  [[PORT, TTL_120, [4, 'rack 7']], 'Gi1/0/7 (rack 7)'],
+  [[PORT, TTL_120, [4, 'Gi1/0/7']], 'Gi1/0/7'],
+  [[[2, 7, '523'], TTL_120, [4, 'ge-0/0/1']], 'ge-0/0/1 (ID 523)'],
+])('a port is shown with its ID and its description (case %#)', (tlvs, text) => {
+  expect(formatPort(decodeLldp(lldpFrame([CHASSIS, ...tlvs]))!.neighbor)).toBe(text);
+});
+
+it('the management address is the first complete IP address', () => {
+  const addresses: TestTlv[] = [
+    [8, 7, 6, 2, 0, 0, 0, 0, 1],
+    [8, 5, 1, 10],
+    [8, 5, 1, 0, 0, 0, 0],
+    [8, 5, 1, 10, 0, 0, 9, 2],
+  ];
+  expect(decodeLldp(lldpFrame([CHASSIS, PORT, TTL_120, ...addresses]))!.neighbor.managementAddress).toBe('10.0.0.9');
+});
+
+const MAC_PORT: TestTlv = [2, 3, 2, 0, 0, 0, 0, 1];
+const capable = (enabled: number): TestTlv => [7, 0, 0xff, 0, enabled];
+const med = (deviceType: number): TestTlv => [127, 0, 0x12, 0xbb, 1, 0, 1, deviceType];
+
+it.each<[string, TestTlv[], boolean]>([
+  ['a Windows desktop', [MAC_PORT, TTL_120, [5, 'DESKTOP-1'], med(1)], true],
+  ['the firmware of a NIC', [MAC_PORT, TTL_120], true],
+  ['a server', [PORT, TTL_120, capable(0x80)], true],
+  ['a telephone', [PORT, TTL_120, capable(0x24)], true],
+  ['an access point', [PORT, TTL_120, capable(0x0c)], true],
+  ['a switch with LLDP-MED', [PORT, TTL_120, capable(0x14), med(4)], false],
+  ['a router with a radio', [PORT, TTL_120, capable(0x1c)], false],
+  ['a switch without optional fields', [PORT, TTL_120], false],
+  ['a switch without a name', [MAC_PORT, TTL_120, capable(0x04)], false],
+])('whether %s is an end station', (_, tlvs, isEndStation) => {
+  expect(decodeLldp(lldpFrame([CHASSIS, ...tlvs]))).toMatchObject({ isEndStation });
 });
 
 it.each<[string, Uint8Array]>([
@@ -57,8 +103,7 @@ it('any frame is either rejected or decoded to short printable text', () => {
       const heard = decodeLldp(frame);
       outcomes[heard === null ? 'rejected' : 'decoded']++;
       if (heard === null) return;
-      for (const text of [heard.neighbor.switch, heard.neighbor.port, heard.neighbor.chassisId])
-        expect(text).toMatch(/^[ -_a-~]{1,64}$/);
+      for (const text of Object.values(heard.neighbor)) expect(text).toMatch(/^[^\p{C}\p{Zl}\p{Zp}`]{1,64}$/u);
     }),
     { numRuns: 1000 },
   );

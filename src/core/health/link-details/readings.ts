@@ -5,7 +5,7 @@ import type { LinkDetails, SwitchPort } from '../../link-status.js';
 import { isMovableAddress } from '../../movable-address.js';
 import { retainEntries } from '../../removed-names.js';
 import type { Ms } from '../../time.js';
-import type { SharedLinkDetails } from '../../wire/link-details-report.js';
+import { CANDIDATES_MAX, type SharedLinkDetails } from '../../wire/link-details-report.js';
 import { isTestingLinks } from '../link-facts.js';
 import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { reportLinkDetailsSoon } from './reports.js';
@@ -33,7 +33,7 @@ export function handleLinksRead(context: HealthContext, { readAt, links }: Links
     const before = known === undefined ? [] : [known.device, ...(known.ports ?? [])];
     const update = (reading: DeviceReading): DeviceState => {
       const same = before.find((it) => it.reading.ifindex === reading.ifindex);
-      return nextDeviceState(same, withoutClusterNeighbor(context, reading), readAt);
+      return nextDeviceState(same, withSwitchPort(context, reading), readAt);
     };
     own[nic] = {
       device: update(device ?? { name: nic, ifindex: 0 }),
@@ -59,10 +59,17 @@ function nextDeviceState(before: DeviceState | undefined, reading: DeviceReading
   return { ...next, bitsPerSecond: { rx: rate('rx'), tx: rate('tx') } };
 }
 
-/** Removes a neighbor that is a node of the cluster, whose lldpd is heard over a direct cable or an unmanaged switch. */
-function withoutClusterNeighbor(context: HealthContextWithoutActions, reading: DeviceReading): DeviceReading {
-  const { neighbor, ...rest } = reading;
-  return neighbor !== undefined && isClusterNode(context, neighbor) ? rest : reading;
+/**
+ * Names a neighbor as the switch only if it is the sole candidate. A node of the cluster is none, although its lldpd is
+ * heard over a direct cable or an unmanaged switch.
+ */
+function withSwitchPort(context: HealthContextWithoutActions, reading: DeviceReading): DeviceReading {
+  const { neighbor, neighbors = neighbor ? [neighbor] : [], ...rest } = reading;
+  const candidates = neighbors.filter((it) => !isClusterNode(context, it));
+  if (candidates.length === 0) return rest;
+  if (candidates.length === 1) return { ...rest, neighbor: candidates[0]! };
+  const names = [...new Set(candidates.map((it) => it.switch))].sort();
+  return { ...rest, candidates: names.slice(0, CANDIDATES_MAX) };
 }
 
 function isClusterNode({ env, state }: HealthContextWithoutActions, neighbor: SwitchPort): boolean {
@@ -84,11 +91,12 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
 }
 
 export function describeLink({ device, ports }: OwnLinkState, withErrors: boolean): LinkDetails {
-  const describe = ({ reading: { speedMbps, duplex, errors, neighbor } }: DeviceState): LinkDetails => ({
+  const describe = ({ reading: { speedMbps, duplex, errors, neighbor, candidates } }: DeviceState): LinkDetails => ({
     ...(speedMbps !== undefined && { speedMbps }),
     ...(duplex && { duplex }),
     ...(withErrors && errors && { errors }),
     ...(neighbor && { neighbor }),
+    ...(candidates && { candidates }),
   });
   return {
     ...describe(device),

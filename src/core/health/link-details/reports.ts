@@ -9,7 +9,8 @@ import type { PeerState } from '../peer-state.js';
 import { countDroppedInput, type HealthContextWithoutActions } from '../state.js';
 
 const REPEAT_MAX_MS: Ms = 30_000;
-const NICS_PER_HEARTBEAT = 4;
+/** A heartbeat carries at least one report, and more within these limits. */
+const PER_HEARTBEAT = { reports: 4, bytes: 640 };
 /** Reports make a heartbeat longer. On a path that loses large frames, the heartbeats in between still arrive. */
 const HEARTBEATS_BETWEEN_REPORTS = 3;
 
@@ -33,12 +34,20 @@ export function takeDueLinkDetailsReports(
     schedule = schedules[node] = { incarnation, changedAt: now, dueAt: now, next: 0 };
   if (now < schedule.dueAt) return [];
   const links = Object.entries(own);
-  const chosen = links.slice(schedule.next, schedule.next + NICS_PER_HEARTBEAT);
-  const isRoundComplete = schedule.next + NICS_PER_HEARTBEAT >= links.length;
+  const parts: HeartbeatPart[] = [];
+  let bytes = 0;
+  for (const [nic, { shared }] of links.slice(schedule.next, schedule.next + PER_HEARTBEAT.reports)) {
+    const part = encodeLinkDetailsReport(nic, shared);
+    bytes += part?.bytes.length ?? 0;
+    if (parts.length > 0 && bytes > PER_HEARTBEAT.bytes) break;
+    if (part !== null) parts.push(part);
+    schedule.next++;
+  }
+  const isRoundComplete = schedule.next >= links.length;
   const pauseMs = isRoundComplete ? Math.min(now - schedule.changedAt, REPEAT_MAX_MS) : 0;
-  schedule.next = isRoundComplete ? 0 : schedule.next + NICS_PER_HEARTBEAT;
+  if (isRoundComplete) schedule.next = 0;
   schedule.dueAt = now + Math.max(pauseMs, HEARTBEATS_BETWEEN_REPORTS * env.cluster.timing.heartbeatMs);
-  return chosen.flatMap(([nic, { shared }]) => encodeLinkDetailsReport(nic, shared) ?? []);
+  return parts;
 }
 
 export function handleLinkDetailsReport({ state }: HealthContextWithoutActions, node: string, bytes: Uint8Array): void {
