@@ -7,8 +7,8 @@ import type { Scenario } from './scenario.js';
 
 export interface ScenarioLayoutNic {
   name: string;
-  /** The NIC's cable, or one cable per port for a bond or team. */
-  cables: { card: string; switch: string }[];
+  /** The NIC's cable, or one cable per port for a bond or team. `port` names the switch port, if that is known. */
+  cables: { card: string; switch: string; port?: string }[];
   /** The NIC's network in the configuration file. It is null if baton does not manage the NIC. */
   net: string | null;
   role: 'primary' | 'standby' | null;

@@ -22,7 +22,8 @@ export function readAssets(): Map<string, Asset> {
     paletteStyle().source,
     `:root[data-theme=light]{color-scheme:light;${cssVariables(LIGHT_SCHEME)}}`,
     `:root[data-theme=dark]{color-scheme:dark;${cssVariables(DARK_SCHEME)}}`,
-    ...['render/html/page.css', 'companion/console/frame.css', 'companion/console/parts.css'].map(read),
+    read('render/html/page.css'),
+    ...['frame', 'parts', 'ports', 'paths'].map((name) => read(`companion/console/${name}.css`)),
   ];
   return new Map([
     [

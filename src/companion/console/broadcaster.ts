@@ -4,7 +4,7 @@
  */
 import type { HttpExchange } from './http-exchange.js';
 import type { StatusPoller } from './status-poller.js';
-import { isLargeCluster } from './snapshot.js';
+import { isLargeCluster, isLinkMonitor } from './snapshot.js';
 import { liveView, type LiveView } from './view/live.js';
 import type { LiveUpdate, PageRegionId } from './protocol.js';
 
@@ -59,7 +59,16 @@ export class ViewBroadcaster {
     const { title, regions } = liveView(sight, isSilent, names);
     const silentMs = isSilent ? Math.max(0, Date.now() - sight.wallMs) : 0;
     const times = { now: sight.daemon.status.now + silentMs, wallMs: sight.wallMs + silentMs };
-    const shared = { ...times, title, isSilent, isLarge: isLargeCluster(sight.cluster), pastVersion: past.version };
+    const { cluster } = sight;
+    const shared = {
+      ...times,
+      title,
+      isSilent,
+      isLarge: isLargeCluster(cluster),
+      hasPackages: cluster.packages.length > 0,
+      isLinkMonitor: isLinkMonitor(cluster),
+      pastVersion: past.version,
+    };
     for (const [viewer, has] of this.#viewers) {
       const { exchange, maySteer } = viewer;
       if (!viewer.isAdmitted()) {

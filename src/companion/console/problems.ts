@@ -10,7 +10,7 @@ function onlinePeers({ daemon: { status } }: ConsoleSnapshot): string[] {
   return status.peers.map(({ node }) => node).filter((node) => isNodeOnline(status, node));
 }
 
-function peerReports(snapshot: ConsoleSnapshot): NodeStatus[] {
+export function peerReports(snapshot: ConsoleSnapshot): NodeStatus[] {
   return onlinePeers(snapshot).flatMap((node) => statusReportedBy(snapshot, node) ?? []);
 }
 
@@ -18,7 +18,7 @@ export function consoleServiceStates(snapshot: ConsoleSnapshot): ServiceState[] 
   return bestKnownServiceStates(snapshot.daemon.status, peerReports(snapshot));
 }
 
-/** A problem, or a finding of the console's own connections and link tests, which the status does not contain. */
+/** A problem, or a finding of the console's own connections, which the status does not contain. */
 export type BannerItem = Pick<Problem, 'severity' | 'title' | 'text' | 'effect' | 'related'> & Partial<Problem>;
 
 function warning(title: string, text: string, action: string): BannerItem {
@@ -30,14 +30,8 @@ export function consoleProblems(snapshot: ConsoleSnapshot): BannerItem[] {
   const problems = diagnose(status, peerReports(snapshot));
   const missing = onlinePeers(snapshot).flatMap((node) => {
     const error = whyPeerStatusIsMissing(snapshot, node);
-    const text = `The web console cannot get details from ${node}, so the alarms and programs of that node are not shown.`;
+    const text = `The web console cannot get details from ${node}, so the alarms of that node are not shown.`;
     return error === undefined ? [] : warning(`No details from ${node}`, text, error);
   });
-  const all = [...problems, ...missing];
-  // The matrices can be older than the status, so a partition is shown only as the explanation of a current problem.
-  const partitions = (all.length === 0 ? [] : snapshot.matrices).flatMap(({ net, suspicions }) => {
-    const title = `Network ${net} is partitioned`;
-    return suspicions.filter(({ what }) => what === 'trunk').map(({ text }) => warning(title, `${title}.`, text));
-  });
-  return [...partitions, ...all].sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+  return [...problems, ...missing];
 }

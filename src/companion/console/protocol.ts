@@ -8,7 +8,7 @@ export type AccessLevel = 'watch' | 'steer';
 
 /** The IDs of the page elements that the server renders. */
 export type PageRegionId =
-  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'path' | 'faults';
+  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
 
 /** One line of the response to `POST /live`. At least one is sent every second. */
 export interface LiveUpdate {
@@ -21,6 +21,10 @@ export interface LiveUpdate {
   isSilent: boolean;
   /** Whether the cluster has so many nodes or packages that each is shown as a small tile. */
   isLarge: boolean;
+  /** Whether the cluster has packages. If it has none, the page leads with the network. */
+  hasPackages: boolean;
+  /** Whether there are no standby interfaces either, so that nothing can fail over. */
+  isLinkMonitor: boolean;
   maySteer: boolean;
   /** A counter that increases with every new event. */
   pastVersion: number;
@@ -41,14 +45,21 @@ export interface TimelineRequest {
   find: string;
 }
 
-/** The body of `POST /path`, which selects the chart of loss and latency. */
+/** The body of `POST /path`, which selects the charts of loss and latency. */
 export interface PathChartRequest {
-  /** The sender and the receiver, as in `alpha/eth0 beta/eth0`. If it is empty, the path with the most loss is shown. */
+  /** The path of the large chart, as in `alpha/eth0 beta/eth0`. If it is empty, the worst path is shown. */
   path: string;
+  /** Whether every path gets a small chart, however many there are. */
+  isAll: boolean;
   spanMs: number;
   widthPx: number;
   /** The offset by which the user's time zone is ahead of UTC. */
   zoneMs: number;
+}
+
+export interface PathChartResponse extends HtmlFragment {
+  /** The time after which the charts have visibly changed. */
+  refreshMs: number;
 }
 
 export interface TimelineResponse {

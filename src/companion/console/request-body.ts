@@ -1,5 +1,5 @@
 /** Parses the body of a browser request and validates it field by field. */
-import { HOUR_MS, LINK_HISTORY_MS } from '../../client/link-history.js';
+import { HOUR_MS, LINK_HISTORY_MAX_MS } from '../../client/link-history.js';
 import { HTTP_LIMITS } from './http/limits.js';
 import {
   ADMIN_ACTION_KINDS,
@@ -67,7 +67,8 @@ export function parseActionRequest(body: RequestBody): AdminActionRequest {
 export function parsePathChartRequest(body: RequestBody): PathChartRequest {
   return {
     path: readTextField(body, 'path'),
-    spanMs: readNumberField(body, 'spanMs', 60_000, LINK_HISTORY_MS),
+    isAll: body['isAll'] === true,
+    spanMs: readNumberField(body, 'spanMs', 60_000, LINK_HISTORY_MAX_MS),
     widthPx: readNumberField(body, 'widthPx', 100, 10_000),
     zoneMs: readNumberField(body, 'zoneMs', -24 * HOUR_MS, 24 * HOUR_MS),
   };

@@ -27,7 +27,7 @@ import { AdminActions } from './admin-actions.js';
 import { TokenVerifier } from './token.js';
 import { eventDetailView, eventsView } from './view/events.js';
 import { connectivityView } from './view/connectivity.js';
-import { pathView } from './view/paths.js';
+import { pathsView } from './view/paths.js';
 import { timelineView } from './view/timeline.js';
 import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
 
@@ -149,10 +149,10 @@ export class ConsoleRouter {
         return { html: eventDetailView(all, readNumberField(body, 'id', 1, Number.MAX_SAFE_INTEGER)).source };
       case 'POST /hearing': {
         const { matrices } = await measureConnectivity(controlFor(control, requester), cluster);
-        return { html: connectivityView(matrices, true).source };
+        return { html: connectivityView(matrices, { isTestResult: true }).source };
       }
       case 'POST /path':
-        return { html: (await pathView(control, this.#snapshot().daemon.status, parsePathChartRequest(body))).source };
+        return pathsView(control, this.#snapshot().daemon.status, parsePathChartRequest(body));
       case 'POST /what-if':
         return this.#simulations.whatIf(readTextField(body, 'faults', 1000), disconnected);
       case 'POST /audit':

@@ -11,9 +11,10 @@ import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { causeTraits } from '../../core/placement-causes.js';
+import { onlyMonitors } from '../../core/takeover/involvement.js';
 import type { NodeLogEntry } from '../../simulation/pages/absence.js';
 import type { Ms } from '../../core/input.js';
-import type { KnownCable } from './switch-map.js';
+import type { Attachment } from '../../core/link-status.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
 export type PeerStatusOrError = { status: NodeStatus } | { error: string };
@@ -24,8 +25,8 @@ export interface ConsoleSnapshot {
   /** The wall-clock time of the status, in milliseconds since 1970. */
   wallMs: number;
   wiring: InferredWiring;
-  /** The cables that LLDP has revealed, by `node.nic`. */
-  cables: ReadonlyMap<string, KnownCable[]>;
+  /** The known switch ports of each NIC, by `node/nic`. */
+  attachments: ReadonlyMap<string, Attachment[]>;
   matrices: NetworkConnectivity[];
   /**
    * The reports of the other online nodes. A node is missing while its report is being requested. The times in a report
@@ -74,6 +75,11 @@ const SMALL_CLUSTER_MAX = { nodes: 5, packages: 6 };
 
 export function isLargeCluster({ nodes, packages }: Cluster): boolean {
   return nodes.length > SMALL_CLUSTER_MAX.nodes || packages.length > SMALL_CLUSTER_MAX.packages;
+}
+
+/** Returns whether nothing in the cluster can fail over, because it has neither packages nor standby interfaces. */
+export function isLinkMonitor(cluster: Cluster): boolean {
+  return cluster.nodes.every((self) => onlyMonitors({ cluster, self }));
 }
 
 export function hasFewNodes({ nodes }: Cluster): boolean {

@@ -162,7 +162,14 @@ function nodeBox(
 <rect class="box" x="${x}" y="${y}" width="${width}" height="${height}" rx="8"/>
 <text class="name" x="${x + width / 2}" y="${textY + (note === undefined ? 66 : 60)}" text-anchor="middle">${truncateToWidth(name, (width - 12) / 1.25)}</text>
 ${note === undefined ? null : markup`<text class="small" x="${x + width / 2}" y="${textY + 76}" text-anchor="middle">${truncateToWidth(note, width - 12)}</text>`}</g>
-${nics.map((box) => nicBox(box, mark({ kind: 'nic', node: name, nic: box.nic.name }), nicState?.(name, box.nic)))}`;
+${nics.map((box) => nicBox(box, mark({ kind: 'nic', node: name, nic: box.nic.name }), nicState?.(name, box.nic)))}${isNarrow ? null : nics.map(portLabel)}`;
+}
+
+/** Names the switch port at the NIC's end of the cable, where there is more room than on the switch. */
+function portLabel({ x, y, width, height, nic }: NicBox): Markup | null {
+  const ports = nic.cables.flatMap(({ port }) => port ?? []).join(', ');
+  if (ports === '') return null;
+  return markup`<text class="small port-label" x="${x + width / 2}" y="${nic.private ? y + height + 13 : y - 5}" text-anchor="middle"><title>switch port ${ports}</title>${truncateToWidth(ports, width + 6)}</text>`;
 }
 
 function nicBox(

@@ -44,7 +44,7 @@ function consoleSnapshot(cluster: Cluster, status: NodeStatus): ConsoleSnapshot 
     wiring: inferWiring(cluster),
     matrices: [],
     accounts,
-    cables: new Map(),
+    attachments: new Map(),
     failover: null,
   };
 }

@@ -19,6 +19,8 @@ import { servePeerRequests } from '../../../src/companion/console/peer-server.js
 import { EventHistory } from '../../../src/companion/console/event-history.js';
 import { deriveConsoleToken } from '../../../src/companion/console/token.js';
 import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
+import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
+import { networkSnapshot } from '../../../src/companion/console/wiring.js';
 import type { AccessLevel } from '../../../src/companion/console/protocol.js';
 import { ControlServer } from '../../../src/daemon/control/control-server.js';
 import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
@@ -34,6 +36,20 @@ export async function startSimulatedCluster(
   for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
   lab.begin();
   return lab;
+}
+
+/** Returns what the console draws from this status, without the details of other nodes. */
+export function snapshotOf(cluster: Cluster, status: NodeStatus): ConsoleSnapshot {
+  const daemon = {
+    version: '',
+    pid: 0,
+    uptimeMs: 0,
+    lateness: { p99Ms: 0, maxMs: 0 },
+    shadow: false,
+    inputs: 0,
+    status,
+  };
+  return { ...networkSnapshot(cluster, daemon), cluster, daemon, wallMs: 0, accounts: new Map(), failover: null };
 }
 
 export async function freePort(host = '127.0.0.1'): Promise<number> {
@@ -102,6 +118,8 @@ export async function startSimulatedConsole(
         time: new Date(Date.now() + line.at - lab.now()).toISOString(),
       }));
   const journal = readJournal();
+  const history = new LinkHistoryLog(folder);
+  const startedAt = Date.now() - lab.now();
   const followers = new Set<(line: JournalLine) => void>();
   const seen = {
     asked: [] as OperatorRequest[],
@@ -134,7 +152,7 @@ export async function startSimulatedConsole(
       followers.add(onLine);
       return () => void followers.delete(onLine);
     },
-    linkHistory: (query) => new LinkHistoryLog(folder).read(query),
+    linkHistory: (query) => history.read(query, startedAt + lab.now()),
     clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });
@@ -186,6 +204,13 @@ export async function startSimulatedConsole(
       const time = new Date().toISOString();
       const lines = [...fresh, ...others.map((entry) => ({ ...entry, node, time }))].sort((a, b) => a.at - b.at);
       for (const line of lines) for (const onLine of followers) onLine(line);
+    },
+    /** Runs the simulator, and samples its table of paths as batond does. */
+    async recordUntil(untilMs: number): Promise<void> {
+      while (lab.now() < untilMs) {
+        await lab.runUntil(lab.now() + 5000);
+        await history.add((await lab.status(node))!, startedAt + lab.now());
+      }
     },
     async close(): Promise<void> {
       seen.hangs = false;

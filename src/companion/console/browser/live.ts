@@ -65,11 +65,14 @@ function showDisconnected(why: string): void {
   timer = setTimeout(connectLiveUpdates, RECONNECT_DELAY_MS);
 }
 
-function applyUpdate({ now, wallMs, title, isSilent, isLarge, maySteer, pastVersion, regions }: LiveUpdate): void {
+function applyUpdate(update: LiveUpdate): void {
+  const { now, wallMs, title, isSilent, isLarge, hasPackages, isLinkMonitor, maySteer, pastVersion, regions } = update;
   Object.assign(serverTime, { now, wallMs });
   for (const [name, html] of Object.entries(regions)) patchHtml(elementById(name), html);
   refreshDisplayedTimestamps(document);
   document.body.classList.toggle('large', isLarge);
+  document.body.classList.toggle('network-first', !hasPackages);
+  document.body.classList.toggle('link-monitor', isLinkMonitor);
   document.body.classList.toggle('may-steer', maySteer);
   setPageState(isSilent ? 'silent' : 'live', title);
   updateTimeline(pastVersion);

@@ -7,7 +7,7 @@ import { openActionDialog, initActionDialog } from './action-dialog.js';
 import { elementById, inputById } from './dom.js';
 import { connectLiveUpdates } from './live.js';
 import { scrollTimelineBy, scrollTimelineTo, initTimeline } from './timeline.js';
-import { initPathChart, showPathChart } from './path-chart.js';
+import { initPathChart, showPathChart, toggleAllPaths } from './path-chart.js';
 import { storeToken } from './api.js';
 
 function setName(name: string): void {
@@ -32,6 +32,8 @@ function showKeys(): void {
 const BUTTONS: Readonly<Record<string, () => void>> = {
   theme: changeTheme,
   keys: showKeys,
+  worst: () => showPathChart(''),
+  'all-paths': toggleAllPaths,
   poll: () => void showQueryResult('Connectivity matrix', 'Testing all interfaces …', 'hearing', {}),
   audit: () =>
     void showQueryResult(
@@ -57,6 +59,7 @@ const KEYS: Readonly<Record<string, () => void>> = {
   n: focusOn('cluster-head'),
   p: focusOn('packages-head'),
   h: focusOn('hearing-head'),
+  c: focusOn('quality-head'),
   l: focusOn('past-head'),
   w: focusOn('fault'),
   '/': focusOn('find'),
@@ -68,7 +71,7 @@ const KEYS: Readonly<Record<string, () => void>> = {
 };
 
 document.addEventListener('click', ({ target }) => {
-  const button = (target as Element).closest('button');
+  const button = (target as Element).closest<HTMLElement>('button, [data-path]');
   if (button === null) return;
   const { action, event, faults, path } = button.dataset;
   if (action !== undefined) openActionDialog(button);

@@ -6,7 +6,13 @@ import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { consoleProblems, consoleServiceStates, type BannerItem } from '../problems.js';
-import { colorForSeverity, statusReportedBy, type ConsoleSnapshot, type DisplayState } from '../snapshot.js';
+import {
+  colorForSeverity,
+  isLinkMonitor,
+  statusReportedBy,
+  type ConsoleSnapshot,
+  type DisplayState,
+} from '../snapshot.js';
 import { timeOfDay, statusIcon, renderBackquotesAsCode } from './widgets.js';
 
 export interface HealthBanner extends DisplayState {
@@ -39,10 +45,17 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
     const summary = `Waiting for details from ${awaited.join(', ')}.`;
     return { tone: 'quiet', text: 'Contacting the other nodes', summary, problems: [] };
   }
+  if (snapshot.matrices.some(({ quality }) => (quality?.faults.length ?? 0) > 0))
+    return {
+      tone: 'quiet',
+      text: 'Possible fault',
+      summary: 'baton raises an alarm if it is confirmed.',
+      problems: [],
+    };
   const stopped = [...services.filter(({ state }) => state === 'stopped').map(({ name }) => name), ...status.halted];
   const summary =
     stopped.length === 0
-      ? 'Everything is up, and there are no alarms or locks.'
+      ? `Everything is up, and there are no alarms${isLinkMonitor(snapshot.cluster) ? '' : ' or locks'}.`
       : `There are no alarms or locks. Stopped by an operator: ${stopped.join(', ')}.`;
   return { tone: 'good', text: 'Healthy', summary, problems: [] };
 }

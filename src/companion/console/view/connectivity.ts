@@ -1,13 +1,15 @@
-/** Renders the connectivity matrix of each network as a heat map of loss, with the suspected faults. */
+/** Renders each network's table of paths as a matrix, and the faults that batond has located. */
 import type { PathQualityStatus } from '../../../core/link-status.js';
-import { pathLookup, type NetworkConnectivity } from '../../../render/text/connectivity.js';
-import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
-import { lossFindings } from '../../../render/text/loss-findings.js';
+import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
-import type { DisplayState } from '../snapshot.js';
+import { pathKey } from '../../../render/measured-paths.js';
+import type { NetworkConnectivity } from '../../../render/text/connectivity.js';
+import { faultSentence } from '../../../render/text/fault-text.js';
+import { compareNames } from '../wiring.js';
+import { describePathState, PATH_STATES, pathFigure, stateOfPath } from './path-state.js';
 import { statusChip, htmlOpenAttribute, statusIcon } from './widgets.js';
 
-/** A matrix with more NICs than this is collapsed by default, and its cells have no round-trip times and no buttons. */
+/** A matrix with more NICs than this has small cells without figures. */
 const MAX_NICS_EXPANDED = 12;
 /**
  * A matrix with more NICs than this is not rendered, because the number of cells grows quadratically and every viewer
@@ -15,78 +17,123 @@ const MAX_NICS_EXPANDED = 12;
  */
 const MAX_NICS_RENDERED = 64;
 const MAX_FAULTS_SHOWN = 6;
-/** The loss ratios at which a lossy cell becomes red, and then dark red. */
-const HEAT = { high: 0.03, severe: 0.15 };
+/** A longer name of a node or NIC does not fit above its column, unless it is turned upright. */
+const MAX_LEVEL_NAME_LENGTH = 6;
+/** The signs in the small cells, so that no state depends on color alone. */
+const SIGNS = { dead: '✕', lossy: '%', slow: '~', congested: '≈', unknown: '', clean: '' } as const;
 
-/** `isTestResult` opens every matrix, and leaves out the buttons that select a path's chart. */
-export function connectivityView(matrices: readonly NetworkConnectivity[], isTestResult = false): Markup {
+export interface MatrixOptions {
+  /** The statuses of other nodes, which alone have the paths from their NICs to the ping targets. */
+  reports?: readonly NodeStatus[];
+  /** Whether the first matrix is open even if it is large. */
+  isProminent?: boolean;
+  /** Whether this is the result of a test, in which every matrix is open and no cell selects a chart. */
+  isTestResult?: boolean;
+}
+
+export function connectivityView(matrices: readonly NetworkConnectivity[], options: MatrixOptions = {}): Markup {
+  const firstFaulty = matrices.findIndex(({ quality }) => (quality?.faults.length ?? 0) > 0);
   return markup`${matrices.map((matrix, i) => {
-    const { net, nics, suspicions } = matrix;
-    const faults = [
-      ...suspicions.map(({ text }) => ({ tone: 'bad' as const, text })),
-      ...lossFindings(matrix).map((text) => ({ tone: 'warn' as const, text })),
-    ]
-      .slice(0, MAX_FAULTS_SHOWN)
-      .map(({ tone, text }) => markup`<p class="culprit">${statusIcon(tone)}<span>${text}</span></p>`);
+    const { net, nics } = matrix;
+    const remote = (options.reports ?? []).flatMap(
+      ({ nets }) => nets.find(({ name }) => name === net)?.quality?.targetPaths ?? [],
+    );
     const content =
       nics.length > MAX_NICS_RENDERED
         ? markup`<p class="muted">This network has too many interfaces to show here. Run <code>baton links --matrix</code>.</p>`
-        : table(matrix, !isTestResult);
-    return markup`<div class="net" data-key="${net}"><details${htmlOpenAttribute(isTestResult || (i === 0 && nics.length <= MAX_NICS_EXPANDED))}><summary><b>${net}</b> ${statusChip(networkState(matrix))}</summary>${content}</details>${faults}</div>`;
+        : table(matrix, remote, options.isTestResult !== true);
+    const fits = options.isProminent === true || nics.length <= MAX_NICS_EXPANDED;
+    const isOpen = options.isTestResult === true || (fits && (i === 0 || i === firstFaulty));
+    // The browser keeps a matrix open or closed as long as its key stays the same.
+    return markup`<div class="net" data-key="${net}"><details data-key="${String(isOpen)}"${htmlOpenAttribute(isOpen)}><summary><b>${net}</b> ${stateCounts([...localRows(matrix), ...remote])}</summary>${content}</details>${options.isTestResult ? faultList([matrix]) : null}</div>`;
   })}`;
 }
 
-function networkState(matrix: NetworkConnectivity): DisplayState {
-  if (matrix.suspicions.length > 0) return { tone: 'bad', text: 'connectivity fault' };
-  if (lossFindings(matrix).length > 0) return { tone: 'warn', text: 'loses frames' };
-  if (matrix.quality?.paths.some(({ state }) => state === 'congested')) return { tone: 'warn', text: 'congested' };
-  if (matrix.polling === 'full') return { tone: 'good', text: 'fully connected' };
-  return { tone: 'quiet', text: 'no fault detected' };
+/** Lists the located faults in the words of `baton links`. */
+export function faultList(matrices: readonly NetworkConnectivity[]): Markup {
+  const faults = matrices.flatMap(({ quality, links }) =>
+    (quality?.faults ?? []).map((fault) => {
+      const icon = statusIcon(fault.state === 'dead' ? 'bad' : 'warn');
+      return markup`<p class="culprit">${icon}<span>${faultSentence(fault, links)}</span></p>`;
+    }),
+  );
+  const more = faults.length - MAX_FAULTS_SHOWN;
+  return markup`${faults.slice(0, MAX_FAULTS_SHOWN)}${more > 0 ? markup`<p class="muted">For ${more} more, run <code>baton links --matrix</code>.</p>` : null}`;
 }
 
-function heatClass({ state, lossRatio }: PathQualityStatus): string {
-  if (state === 'clean') return 'good';
-  if (state === 'congested') return 'congested';
-  return lossRatio >= HEAT.severe ? 'bad severe' : lossRatio >= HEAT.high ? 'bad' : 'warn';
+function localRows({ quality }: NetworkConnectivity): PathQualityStatus[] {
+  return [...(quality?.paths ?? []), ...(quality?.targetPaths ?? [])];
 }
 
-function measuredCell(path: PathQualityStatus, isCompact: boolean, hasButton: boolean): Markup {
-  const { from, to, state, lossRatio, roundTripMs } = path;
-  const loss = `${state === 'congested' ? '≈' : ''}${formatLoss(lossRatio)}`;
-  if (isCompact) return markup`<td class="${heatClass(path)}">${state === 'clean' ? '✓' : loss}</td>`;
-  const [time, unit = ''] = roundTripMs === undefined ? ['·'] : formatLatency(roundTripMs).split(' ');
-  const content = markup`<b>${loss}</b> <small>${time!}<span class="unit"> ${unit}</span></small>`;
-  const button = markup`<button type="button" data-path="${from} ${to}" title="Show the chart of ${from} → ${to}">${content}</button>`;
-  return markup`<td class="measured ${heatClass(path)}">${hasButton ? button : content}</td>`;
+function stateCounts(rows: readonly PathQualityStatus[]): Markup {
+  if (rows.length === 0) return statusChip({ tone: 'quiet', text: 'not measured' });
+  return markup`${PATH_STATES.map((state) => {
+    const count = rows.filter((row) => row.state === state).length;
+    return count === 0 ? null : markup`<span class="chip ${state}">${count} ${state}</span> `;
+  })}`;
 }
 
-function table(matrix: NetworkConnectivity, hasButtons: boolean): Markup {
-  const { net, nics, heard, polling, suspicions, quality } = matrix;
-  const pathOf = pathLookup(matrix);
-  const pairs = new Set(heard.map(({ from, to }) => `${from} ${to}`));
-  const suspected = new Set(suspicions.flatMap(({ what, nics: named }) => (what.startsWith('trunk') ? [] : named)));
-  const isBlamed = (nic: string, unless: string): boolean =>
-    quality?.faults.some((one) => one.kind === 'interface' && one.nic === nic && one.direction !== unless) ?? false;
-  const head = (nic: string, scope: 'row' | 'col'): Markup => {
-    const isAccused = suspected.has(nic) || isBlamed(nic, scope === 'row' ? 'receives' : 'sends');
-    return markup`<th scope="${scope}" class="${isAccused ? 'accused' : ''}"><span>${nic}</span></th>`;
-  };
-  /**
-   * Returns whether to highlight a NIC in the connectivity matrix. Only the column is marked for a NIC that cannot
-   * receive, and only the row for a NIC that cannot send.
-   */
-  const isSuspected = (nic: string, unless: string): boolean =>
-    suspected.has(nic) && suspicions.some(({ what, nics: named }) => what !== unless && named.includes(nic));
+/** Groups the NICs by switch, so that the paths across a trunk form a block. The name is empty if it is unknown. */
+function switchGroups({ nics, quality }: NetworkConnectivity): { name: string; nics: string[] }[] {
+  const switchOf = (nic: string): string => quality?.attachments?.[nic]?.[0]?.switch ?? '';
+  return [...new Set(nics.map(switchOf))]
+    .sort(compareNames)
+    .map((name) => ({ name, nics: nics.filter((nic) => switchOf(nic) === name).sort(compareNames) }));
+}
+
+function table(matrix: NetworkConnectivity, remote: readonly PathQualityStatus[], selectsCharts: boolean): Markup {
+  const { net, heard, quality } = matrix;
+  const groups = switchGroups(matrix);
+  const nics = groups.flatMap((group) => group.nics);
+  const local = new Map(localRows(matrix).map((row) => [pathKey(row), row]));
+  const rows = new Map([...remote.map((row) => [pathKey(row), row] as const), ...local]);
+  const targets = [...new Set([...(quality?.targetPaths ?? []), ...remote].map(({ to }) => to))].sort(compareNames);
+  const received = new Set(heard.map(pathKey));
+  const isCompact = nics.length > MAX_NICS_EXPANDED;
+  const isUpright = isCompact || nics.some((nic) => nic.split('/').some((it) => it.length > MAX_LEVEL_NAME_LENGTH));
+  /** Only the row is marked for a NIC that fails to send, and only the column for one that fails to receive. */
+  const accusation = (nic: string, unless: string): string =>
+    quality?.faults.some((it) => it.kind === 'interface' && it.nic === nic && it.direction !== unless) ? 'accused' : '';
+  const columnHead = (name: string, parts: string[]): Markup =>
+    markup`<th scope="col" class="${accusation(name, 'sends')}"><div>${isUpright ? name : parts.map((part) => markup`<span>${part}</span>`)}</div></th>`;
   const cell = (from: string, to: string): Markup => {
     if (from === to) return markup`<td></td>`;
-    const [path, isHeard] = [pathOf(from, to), pairs.has(`${from} ${to}`)];
-    if (!isHeard && (polling === 'full' || isSuspected(from, 'deaf') || isSuspected(to, 'mute')))
-      return markup`<td class="bad severe">✕</td>`;
-    if (path !== undefined) return measuredCell(path, nics.length > MAX_NICS_EXPANDED, hasButtons);
-    return isHeard ? markup`<td class="good">✓</td>` : markup`<td class="quiet">·</td>`;
+    const key = pathKey({ from, to });
+    const row = rows.get(key);
+    if (row === undefined)
+      return received.has(key) ? markup`<td class="clean">✓</td>` : markup`<td class="unknown">·</td>`;
+    return measuredCell(row, isCompact, selectsCharts && local.has(key));
   };
-  const legend = quality?.paths.length ? ['loss, and round trip in ms', '≈ congested'] : ['✓ received'];
-  return markup`<div class="table" tabindex="0" role="group" aria-label="Connectivity matrix of network ${net}"><table class="matrix"><thead><tr><td class="axes">receiver →<br>sender ↓</td>${nics.map((nic) => head(nic, 'col'))}</tr></thead>
-<tbody>${nics.map((from) => markup`<tr>${head(from, 'row')}${nics.map((to) => cell(from, to))}</tr>`)}</tbody></table></div>
-<p class="legend">${[...legend, '✕ not received', '· not tested'].map((text) => markup`<span>${text}</span> `)}</p>`;
+  const switches = groups.map(
+    ({ name, nics: members }) =>
+      markup`<th scope="colgroup" colspan="${members.length}" class="switch-group" title="${name}">${name || 'unknown'}</th>`,
+  );
+  const targetGroup = markup`<th scope="colgroup" colspan="${targets.length}" class="switch-group">ping</th>`;
+  const groupRow = markup`<tr><td></td>${switches}${targets.length > 0 ? targetGroup : null}</tr>`;
+  const heads = [
+    nics.map((nic) => columnHead(nic, nic.split('/'))),
+    // An address is broken after its second dot or colon.
+    targets.map((target) => columnHead(target, /^(.+?[.:].+?[.:])(.+)$/.exec(target)?.slice(1) ?? [target])),
+  ];
+  const body = nics.map(
+    (from) =>
+      markup`<tr><th scope="row" class="${accusation(from, 'receives')}">${from}</th>${[...nics, ...targets].map((to) => cell(from, to))}</tr>`,
+  );
+  const keys = PATH_STATES.map(
+    (state) => markup`<span><i class="key ${state}"></i>${isCompact ? `${SIGNS[state]} ` : ''}${state}</span> `,
+  );
+  return markup`<div class="table" tabindex="0" role="group" aria-label="Connectivity matrix of network ${net}"><table class="matrix${isUpright ? ' upright' : ''}${isCompact ? ' compact' : ''}"><thead>${groups.some(({ name }) => name !== '') ? groupRow : null}<tr><td class="axes">to →<br>from ↓</td>${heads}</tr></thead>
+<tbody>${body}</tbody></table></div>
+<p class="legend">${keys}${isCompact ? null : markup`<span>loss, or round trip in ms</span>`}</p>`;
+}
+
+/** The small cells have no figures, so that a large matrix is sent again only when a state changes. */
+function measuredCell(row: PathQualityStatus, isCompact: boolean, selectsChart: boolean): Markup {
+  const state = stateOfPath(row);
+  const selector = selectsChart ? markup` data-path="${pathKey(row)}"` : null;
+  const name = `${row.from} → ${row.to}`;
+  if (isCompact) return markup`<td class="${state}" title="${name}"${selector}>${SIGNS[state]}</td>`;
+  const [figure = '', unit] = pathFigure(row).split(' ');
+  const content = markup`${figure}${unit === undefined ? null : markup`<span class="unit"> ${unit}</span>`}`;
+  return markup`<td class="${state}" title="${name}: ${describePathState(row)}">${selector ? markup`<button type="button"${selector}>${content}</button>` : content}</td>`;
 }

@@ -1,12 +1,49 @@
-/** Finds the NICs that carry the traffic, and the marks for them and for lossy links in the topology diagram. */
-import type { ScenarioLayout } from '../../../../drivers/scenario/scenario-layout.js';
+/** Turns the faults that batond has located into marks on the parts of a diagram. */
+import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { formatLoss } from '../../../render/text/link-words.js';
 import { faultSentence } from '../../../render/text/fault-text.js';
-import type { DiagramElementMark, TopologyDiagramElement } from '../../../simulation/pages/part.js';
+import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 import { statusReportedBy, type ConsoleSnapshot } from '../snapshot.js';
 
-type PartMark = [TopologyDiagramElement, DiagramElementMark];
+export interface FaultMark {
+  net: string;
+  place: FaultPlace;
+  state: FaultyPathState;
+  /** Whether the evidence also fits another place, which then has a mark too. */
+  isPossible: boolean;
+  /** A few characters, such as `5%`, or `dead?` for a possible place. */
+  label: string;
+  text: string;
+}
+
+/** Returns a mark for each place of each fault, the worst fault first. */
+export function faultMarks({ matrices }: ConsoleSnapshot): FaultMark[] {
+  return matrices.flatMap(({ net, quality, links }) =>
+    (quality?.faults ?? []).flatMap((fault) => {
+      const { state = 'lossy', alternatives = [] } = fault;
+      const isPossible = alternatives.length > 0;
+      const text = faultSentence(fault, links);
+      return [fault, ...alternatives].map((place) => {
+        const label = `${figureOf(fault, place)}${isPossible ? '?' : ''}`;
+        return { net, place, state, isPossible, label, text };
+      });
+    }),
+  );
+}
+
+function figureOf({ state, lossRatio, roundTripMs = 0 }: LinkFaultStatus, place: FaultPlace): string {
+  if (state === 'slow') return formatLatency(roundTripMs);
+  if (state !== 'dead') return formatLoss(lossRatio);
+  if (place.kind === 'trunk' && place.failsFrom !== undefined) return 'one-way';
+  if (place.kind === 'node') return 'down';
+  return 'dead';
+}
+
+/** Returns the switches on each side of a trunk. A switch with NICs on both sides, as with a bond, is on neither. */
+export function switchesOfSides(sides: readonly string[][], switchesOf: (nic: string) => string[]): string[][] {
+  const names = sides.map((nics) => [...new Set(nics.flatMap(switchesOf))]);
+  return names.map((own, side) => own.filter((name) => !names[1 - side]!.includes(name)));
+}
 
 /** Returns whether the NIC has the addresses of one of its networks. */
 export function isActiveNic(snapshot: ConsoleSnapshot, node: string, nic: string): boolean {
@@ -15,33 +52,4 @@ export function isActiveNic(snapshot: ConsoleSnapshot, node: string, nic: string
   const links = status.peers.find((peer) => peer.node === node)?.links;
   const reported = statusReportedBy(snapshot, node);
   return reported ? reported.nets.some(({ carrier }) => carrier === nic) : links?.[nic]?.isActive === true;
-}
-
-/** The console draws a `noted` cable as a thick line. A later mark replaces an earlier one of the same part. */
-export function linkMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): PartMark[] {
-  const nics = setting.nodes.flatMap(({ name: node, nics: own }) => own.map((nic) => ({ node, ...nic })));
-  const markCables = ({ node, cables }: (typeof nics)[number], mark: DiagramElementMark): PartMark[] =>
-    cables.map(({ card }) => [{ kind: 'cable', node, nic: card }, mark]);
-  const named = (names: readonly string[]): typeof nics =>
-    nics.filter(({ node, name }) => names.includes(`${node}/${name}`));
-  const active = nics
-    .filter(({ node, name }) => isActiveNic(snapshot, node, name))
-    .flatMap((nic) => markCables(nic, { state: 'noted', badges: [], text: 'carries the traffic' }));
-  const lossy = snapshot.matrices.flatMap(({ quality, links = {} }) =>
-    (quality?.faults ?? []).flatMap((fault): PartMark[] => {
-      // The diagram draws the state `repaired` in amber.
-      const mark: DiagramElementMark = {
-        state: 'repaired',
-        badges: [formatLoss(fault.lossRatio)],
-        text: faultSentence(fault, links),
-      };
-      if (fault.kind === 'interface') return named([fault.nic]).flatMap((nic) => markCables(nic, mark));
-      if (fault.kind !== 'trunk') return [];
-      const sides = fault.sides.map((side) => named(side).flatMap(({ cables }) => cables.map((cable) => cable.switch)));
-      return setting.trunks
-        .filter(({ ends }) => sides.every((side) => ends.filter((end) => side.includes(end)).length === 1))
-        .map(({ name }) => [{ kind: 'trunk', name }, mark]);
-    }),
-  );
-  return [...active, ...lossy];
 }

@@ -2,14 +2,13 @@
 import { pluralize } from '../../../render/text/words.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { markup } from '../../../render/html/markup.js';
-import { consoleServiceStates } from '../problems.js';
-import type { ConsoleSnapshot } from '../snapshot.js';
+import { consoleServiceStates, peerReports } from '../problems.js';
+import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
 import type { PageRegionId } from '../protocol.js';
 import { topologyView } from './topology.js';
-import { connectivityView } from './connectivity.js';
+import { connectivityView, faultList } from './connectivity.js';
 import { nodesView } from './nodes.js';
 import { packagesView } from './packages.js';
-import { pathOptionsView } from './paths.js';
 import { topologyNics } from './topology-model.js';
 import { summaryTilesView } from './tiles.js';
 import { unresponsiveBannerView, computeHealthBanner, healthBannerView } from './banner.js';
@@ -34,12 +33,14 @@ export function liveView(snapshot: ConsoleSnapshot, isSilent: boolean, viewers: 
       watchers: markup`${pluralize(viewers.length, 'viewer')}${names.length === 0 ? '' : `: ${names.join(', ')}`}`
         .source,
       verdict: (isSilent ? unresponsiveBannerView(snapshot) : healthBannerView(verdict)).source,
-      facts: summaryTilesView(snapshot, services).source,
-      drawing: topologyView(snapshot).source,
+      facts: isLinkMonitor(cluster) ? '' : summaryTilesView(snapshot, services).source,
+      drawing: markup`${topologyView(snapshot)}${faultList(snapshot.matrices)}`.source,
       nodes: nodesView(snapshot).source,
       packages: packagesView(snapshot, services).source,
-      hearing: connectivityView(snapshot.matrices).source,
-      path: pathOptionsView(snapshot).source,
+      hearing: connectivityView(snapshot.matrices, {
+        reports: peerReports(snapshot),
+        isProminent: cluster.packages.length === 0,
+      }).source,
       faults: markup`${suggestedFaults(snapshot).map((fault) => markup`<option value="${fault}"></option>`)}`.source,
     },
   };

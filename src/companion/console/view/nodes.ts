@@ -89,7 +89,7 @@ function card(snapshot: ConsoleSnapshot, node: ClusterNode): Markup {
       }),
     );
   const fence = status.membership?.fences.filter((one) => one.node === name) ?? [];
-  return markup`<details class="card ${nodeDisplayColor(snapshot, name)} is-${tone}" data-key="${name}"${htmlOpenAttribute(hasFewNodes(snapshot.cluster))}>
+  return markup`<details class="card ${nodeDisplayColor(snapshot, name)} is-${tone}" data-key="${name}"${htmlOpenAttribute(hasFewNodes(snapshot.cluster) && snapshot.cluster.packages.length > 0)}>
 <summary><span class="head"><b>${name}</b>${statusChip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${warningChips}${glance}</span></summary>
 <dl>${detailRow('No details', reportError === undefined ? [] : [renderBackquotesAsCode(reportError)])}${alarms.map(({ code, severity, title, problem }) => detailRow('Alarm', [statusChip({ tone: colorForSeverity(severity), text: title }, code), markup`<small>${problem}</small>`]))}
 ${nics.map((nic) => detailRow(nic.name, nicLine(snapshot, name, nic)))}${detailRow('Lease', reported ? leaseLine(reported) : [])}${detailRow('Heartbeat', paths)}
@@ -98,7 +98,7 @@ ${detailRow(
   'Fencing',
   fence.map(({ state: step, text }) => `${FENCE_STATES[step]}${text === undefined ? '' : `: ${text}`}`),
 )}${renderLockStatusRow(snapshot, 'node', name)}</dl>
-<div class="buttons"><button type="button" data-faults="power-off ${name}">Simulate failure</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
+<div class="buttons"><button type="button" class="failover" data-faults="power-off ${name}">Simulate failure</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
 }
 
 function leaseLine({ membership, gate }: NodeStatus): MarkupContent[] {
@@ -128,7 +128,7 @@ function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: S
   ];
   return [
     statusChip(nicDisplayState(nicHealthAndReason(status, node, name))),
-    markup`<span class="muted">${net}, ${role}</span>`,
+    markup`<span class="muted">${net}${role === null ? null : `, ${role}`}</span>`,
     remarks.filter((text) => text !== '').map((text) => markup`<small>${text}</small>`),
   ];
 }

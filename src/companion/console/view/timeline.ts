@@ -41,7 +41,7 @@ export function timelineView(
     .filter(({ lanes }) => lanes.length > 0);
   const axis = timeOfDayAxis(fromMs, toMs, widthPx, snapshot.wallMs - snapshot.daemon.status.now + zoneMs);
   const hidden = count(all) - count(groups);
-  return markup`${renderChart({ title: 'Timeline of packages, nodes and interfaces', fromMs, toMs, groups, acts: [], axis })}${hidden === 0 ? null : markup`<p class="muted">Not shown: ${pluralize(hidden, 'row')} without changes.</p>`}`;
+  return markup`${renderChart({ title: 'Timeline of states', fromMs, toMs, groups, acts: [], axis })}${hidden === 0 ? null : markup`<p class="muted">Not shown: ${pluralize(hidden, 'row')} without changes.</p>`}`;
 }
 
 export function buildTimelineLaneGroups(snapshot: ConsoleSnapshot, events: readonly NodeLogEntry[]): LaneGroup[] {

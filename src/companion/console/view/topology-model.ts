@@ -3,7 +3,7 @@ import { pingTargetsOf } from '../../../core/routed.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
-import type { ConsoleSnapshot } from '../snapshot.js';
+import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
 
 export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
   const { cluster, wiring, daemon } = snapshot;
@@ -18,9 +18,12 @@ export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
     name,
     private: !publicSwitches.includes(name),
   }));
-  const targets = cluster.nets.flatMap(({ name }) =>
-    pingTargetsOf(cluster, daemon.status.node, name).map(({ address }) => pingTargetHost(snapshot, name, address)),
-  );
+  const targets = cluster.nets
+    .flatMap(({ name }) =>
+      pingTargetsOf(cluster, daemon.status.node, name).map(({ address }) => pingTargetHost(snapshot, name, address)),
+    )
+    // The diagram finds the mark of a host by its name.
+    .map((host, i, all) => (all.length === 1 ? host : { ...host, name: `${host.name} ${i + 1}` }));
   const front = switches.find((one) => !one.private)?.name ?? '';
   const etcd = arbiter?.kind === 'etcd' ? arbiter.endpoints.map((url) => new URL(url).hostname) : null;
   const hosts = arbiter?.kind === 'baton' ? [arbiter.host] : etcd;
@@ -56,9 +59,11 @@ export function topologyNics(snapshot: ConsoleSnapshot, { name: node, nets }: Cl
   const all = nets.flatMap(({ net, primary, standby }) =>
     [primary, ...standby].map((name): ScenarioLayoutNic => ({
       name,
-      cables: snapshot.cables.get(`${node}.${name}`) ?? [{ card: name, switch: switchForNic(snapshot, node, name) }],
+      cables: (snapshot.attachments.get(`${node}/${name}`) ?? [{ switch: switchForNic(snapshot, node, name) }]).map(
+        (attachment) => ({ card: name, ...attachment }),
+      ),
       net,
-      role: name === primary ? 'primary' : 'standby',
+      role: isLinkMonitor(snapshot.cluster) ? null : name === primary ? 'primary' : 'standby',
       private: isPrivate(snapshot, net),
     })),
   );

@@ -1,4 +1,7 @@
-/** Renders the same topology diagram as the HTML reports, with marks on the parts that are currently broken. */
+/**
+ * Renders the diagram of the cluster, with marks on the parts that are currently broken. A small cluster with packages has
+ * the same diagram as the HTML reports, which is about nodes. Any other has the diagram of switch ports.
+ */
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
@@ -17,19 +20,23 @@ import {
   type ConsoleSnapshot,
 } from '../snapshot.js';
 import { statusChip, nodeDisplayColor } from './widgets.js';
-import { isActiveNic, linkMarks } from './link-marks.js';
+import { faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { portDiagram } from './port-diagram.js';
 import { buildTopologyModel } from './topology-model.js';
 
-/** The NIC states for which the cable is as likely to be at fault as the NIC. */
-const POSSIBLE_CABLE_FAULT = /^down (?:carrier|silent|deaf|mute)$/;
-
 export function topologyView(snapshot: ConsoleSnapshot): Markup {
+  if (snapshot.cluster.packages.length === 0) return portDiagram(snapshot);
+  if (hasFewNodes(snapshot.cluster)) return nodeDiagram(snapshot);
+  return markup`<details class="cabling"><summary>${switchChips(snapshot)} <span class="muted">Show the topology</span></summary>${portDiagram(snapshot)}</details>`;
+}
+
+function nodeDiagram(snapshot: ConsoleSnapshot): Markup {
   const { status } = snapshot.daemon;
   const setting = buildTopologyModel(snapshot);
   const data: TopologyData = {
     title: 'Topology of switches, nodes and interfaces',
     setting,
-    marks: faultMarks(snapshot, setting),
+    marks: partMarks(snapshot, setting),
     toneOf: (node) => (isNodeOnline(status, node) ? nodeDisplayColor(snapshot, node) : 'quiet'),
     // A node that is not online has its state in a badge, and needs no note.
     notes: Object.fromEntries(
@@ -45,9 +52,7 @@ export function topologyView(snapshot: ConsoleSnapshot): Markup {
     },
   };
   // The style sheet shows whichever of the two fits the screen.
-  const drawing = markup`<div class="wide">${renderTopology(data)}</div><div class="narrow">${renderTopology(data, 'narrow')}</div>`;
-  if (hasFewNodes(snapshot.cluster)) return drawing;
-  return markup`<details class="cabling"><summary>${switchChips(snapshot)} <span class="muted">Show the topology</span></summary>${drawing}</details>`;
+  return markup`<div class="wide">${renderTopology(data)}</div><div class="narrow">${renderTopology(data, 'narrow')}</div>`;
 }
 
 function nodeNote({ daemon: { status } }: ConsoleSnapshot, node: string): string {
@@ -73,13 +78,9 @@ function switchChips({ wiring, daemon: { status } }: ConsoleSnapshot): Markup[] 
   });
 }
 
-function faultMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<string, DiagramElementMark> {
-  const {
-    daemon: { status },
-    matrices,
-    wiring,
-  } = snapshot;
-  const marks = new Map(linkMarks(snapshot, setting).map(([part, found]) => [diagramElementKey(part), found]));
+function partMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<string, DiagramElementMark> {
+  const { status } = snapshot.daemon;
+  const marks = new Map<string, DiagramElementMark>();
   const mark = (
     part: TopologyDiagramElement,
     text: string,
@@ -89,30 +90,51 @@ function faultMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<str
   for (const { name: node, nics } of setting.nodes) {
     const { tone, text } = nodeDisplayState(status, node);
     if (tone !== 'good') mark({ kind: 'node', name: node }, text, [text], tone === 'bad' ? 'broken' : 'noted');
-    for (const { name: nic, cables } of nics) {
-      const verdict = nicHealthAndReason(status, node, nic);
-      const state = nicDisplayState(verdict);
+    for (const { name: nic } of nics) {
+      const state = nicDisplayState(nicHealthAndReason(status, node, nic));
       mark({ kind: 'nic', node, nic }, state.text, [], state.tone === 'bad' ? 'broken' : 'noted');
-      if (POSSIBLE_CABLE_FAULT.test(verdict))
-        for (const { card } of cables) mark({ kind: 'cable', node, nic: card }, state.text);
+      // The console draws a `noted` cable as a thick line.
+      if (isActiveNic(snapshot, node, nic)) mark({ kind: 'cable', node, nic }, 'carries the traffic', [], 'noted');
     }
   }
-  for (const { net, suspicions, heard } of matrices) {
-    const split = suspicions.find(({ what }) => what.startsWith('trunk'));
-    const isOn = (name: string, nic: string): boolean => wiring.switches[name]!.nics.includes(nic.replace('/', '.'));
-    const passes = (first: string, second: string): boolean =>
-      heard.some(({ from, to }) => isOn(first, from) && isOn(second, to));
-    for (const {
-      name,
-      ends: [first, second],
-    } of setting.trunks)
-      if (split && wiring.switches[first]!.nets.includes(net) && !(passes(first, second) && passes(second, first)))
-        mark({ kind: 'trunk', name }, split.text);
-  }
+  // The worst fault of a part is marked last. The diagram draws the state `repaired` in amber.
+  for (const fault of faultMarks(snapshot).toReversed())
+    for (const part of partsAt(fault, setting))
+      mark(part, fault.text, [fault.label], fault.state === 'dead' ? 'broken' : 'repaired');
   const arbiter = status.membership?.arbiter;
   if (arbiter?.reachable === false)
     mark({ kind: 'arbiter' }, arbiter.trouble ?? 'the arbiter is unreachable', ['unreachable']);
   if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down'))
     mark({ kind: 'serial' }, 'no heartbeats');
   return marks;
+}
+
+/** An offline node has its own mark, and a fault that is not located has none. */
+function partsAt({ place }: FaultMark, { nodes, trunks, clients }: ScenarioLayout): TopologyDiagramElement[] {
+  switch (place.kind) {
+    case 'interface': {
+      const [node = '', nic = ''] = place.nic.split('/');
+      return [{ kind: 'cable', node, nic }];
+    }
+    case 'trunk': {
+      const homes = (name: string): string[] =>
+        nodes
+          .flatMap((node) => node.nics.filter((nic) => `${node.name}/${nic.name}` === name))
+          .flatMap(({ cables }) => cables.map((cable) => cable.switch));
+      const sides = switchesOfSides(place.sides, homes);
+      return trunks
+        .filter(({ ends }) => sides.every((side) => ends.some((end) => side.includes(end))))
+        .map(({ name }) => ({ kind: 'trunk', name }));
+    }
+    case 'switch':
+      return [{ kind: 'switch', name: place.switch }];
+    case 'target':
+      return clients
+        .filter(({ addresses }) => addresses.includes(place.target))
+        .map(({ name }) => ({ kind: 'client', name }));
+    case 'node':
+    case 'network':
+    case 'path':
+      return [];
+  }
 }
