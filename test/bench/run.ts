@@ -35,6 +35,7 @@ import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
 import { latencyBench } from './latency.js';
+import { linkHistoryBench } from './link-history.js';
 import { linkQualityBench } from './link-quality/bench.js';
 
 const BENCHES: Record<string, Bench> = {
@@ -44,6 +45,7 @@ const BENCHES: Record<string, Bench> = {
   quorums: quorumsBench,
   outages: outagesBench,
   'link-quality': linkQualityBench,
+  'link-history': linkHistoryBench,
   crash: crashBench,
   moves: movesBench,
   routed: routedBench,

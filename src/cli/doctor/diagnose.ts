@@ -4,6 +4,7 @@ import { checkHostInterfaces } from '../../host/host-findings.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
+import { diagnoseBlindPorts } from './blind-ports.js';
 import type { Diagnosis } from './diagnosis.js';
 import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
 import { diagnoseSavedGateTables } from './firewall.js';
@@ -250,7 +251,13 @@ function fabric({ daemon, cluster }: HostFacts): Diagnosis[] {
   const { status, lateness } = daemon;
   // Skip this check if a peer is running but its messages are rejected, for example because of a different key. Its
   // frames then do not count as received, although the network works.
-  for (const { name } of hasRunningButSilentPeer(status) ? [] : status.nets) {
+  for (const net of hasRunningButSilentPeer(status) ? [] : status.nets) {
+    const { name } = net;
+    const blind = isRoutedNet(cluster, name) ? null : diagnoseBlindPorts(cluster, status, net);
+    if (blind !== null) {
+      found.push(blind);
+      continue;
+    }
     const mine = status.nics.filter((nic) => nic.net === name && nic.health === 'up');
     const others = cluster.nodes.reduce(
       (sum, node) => sum + node.nets.filter((it) => it.net === name).reduce((n, it) => n + 1 + it.standby.length, 0),
