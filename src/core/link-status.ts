@@ -21,15 +21,15 @@ export interface PathQualityStatus {
   lost: number;
   /** The fraction of the probes that were lost in the last 30 s, or since the loss began. */
   lossRatio: number;
-  /** Both are absent until a round trip has been measured, and while the path is dead. */
+  /** These are absent until a round trip has been measured, and while the path is dead. The first two are moving averages. */
   roundTripMs?: Ms;
   jitterMs?: Ms;
+  lastRoundTripMs?: Ms;
 }
 
 /** Where a NIC, or one port of a bond, was last known to be plugged in. The configuration file gives no `port`. */
-export interface Attachment {
+export interface Attachment extends Partial<Pick<SwitchPort, 'port' | 'portId' | 'portDescription'>> {
   switch: string;
-  port?: string;
 }
 
 /** A part of the network that can explain faulty paths. */

@@ -19,7 +19,7 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'blamed-without-comparison',
     plants: 'an interface is blamed if all its paths lose frames, although all other paths do too',
-    edits: [{ file: 'src/core/health/quality/locate.ts', find: 'if (!isConfirmedByPeers &&', replace: 'if (false &&' }],
+    edits: [{ file: 'src/core/health/quality/blame.ts', find: 'if (!isConfirmedByPeers &&', replace: 'if (false &&' }],
     caughtBy: ['S26'],
     aim: 'lossy-links',
     seed: 3,

@@ -1,6 +1,7 @@
 /** Diagnoses each node from which no heartbeats arrive: it gives the likely reason, and what to do on that node. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
+import { adviseOnSilence } from '../../render/diagnosis/path-findings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
@@ -67,7 +68,7 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
     );
   return found(
     `${node} is unreachable: it sends no heartbeats, and none of its addresses answers`,
-    `Check the power and the network cables of ${node}.`,
+    adviseOnSilence(status, node) ?? `Check the power and the network cables of ${node}.`,
   );
 }
 

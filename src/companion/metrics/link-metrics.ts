@@ -1,7 +1,7 @@
 /** The metrics of link quality: the paths that end on this node, and the speed, errors and switch ports of its NICs. */
-import { measuredPaths, type MeasuredPath, type ProbeCounters } from '../../render/measured-paths.js';
+import { isTargetPath, measuredPaths, type MeasuredPath, type ProbeCounters } from '../../render/measured-paths.js';
 import type { DaemonStatus } from '../../client/document.js';
-import type { LinkDetails } from '../../core/link-status.js';
+import type { FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/link-status.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
 import {
   msToSeconds,
@@ -14,19 +14,21 @@ import {
 /** Returns the status with counts of lost probes that fall only when they restart, as Prometheus requires. */
 export function withMonotonicLoss(daemon: DaemonStatus, counters: ProbeCounters): DaemonStatus {
   const counted = counters.update(measuredPaths(daemon.status));
-  const nets = daemon.status.nets.map((net) =>
-    net.quality ? { ...net, quality: { ...net.quality, paths: counted.filter((path) => path.net === net.name) } } : net,
-  );
+  const nets = daemon.status.nets.map((net) => {
+    const own = counted.filter((path) => path.net === net.name);
+    const table = { paths: own.filter((path) => !isTargetPath(path)), targetPaths: own.filter(isTargetPath) };
+    return net.quality ? { ...net, quality: { ...net.quality, ...table } } : net;
+  });
   return { ...daemon, status: { ...daemon.status, nets } };
 }
 
-/** Every node knows all paths. Only the receiver exports a path, so that each path has one series in the cluster. */
+/** Only the node that measures a path exports it, so that each path has one series in the cluster. */
 function samplesPerPath(
   getSamples: (path: MeasuredPath, labels: MetricLabels) => MetricSample[],
 ): StatusMetric['samples'] {
   return ({ status }) =>
     measuredPaths(status)
-      .filter(({ to }) => to.startsWith(`${status.node}/`))
+      .filter((path) => isTargetPath(path) || path.to.startsWith(`${status.node}/`))
       .flatMap((path) => getSamples(path, { net: path.net, sender: path.from, receiver: path.to }));
 }
 
@@ -47,9 +49,37 @@ function samplesPerLink(
 /** The reason outlasts the fault while the NIC has to prove itself. It is undefined if nothing is measured. */
 function isBlamed({ node, nets }: NodeStatus, { name, reason }: NicStatus): boolean | undefined {
   if (!nets.some(({ quality }) => quality)) return undefined;
-  const faults = nets.flatMap(({ quality }) => quality?.faults ?? []);
+  const faults = nets.flatMap(({ quality }) => quality?.faults ?? []).filter(({ state = 'lossy' }) => state === 'lossy');
   const isNamed = faults.some((fault) => fault.kind === 'interface' && fault.nic === `${node}/${name}`);
   return isNamed || ['lossy', 'small-frames'].includes(reason ?? '');
+}
+
+function faultSamples(net: string, faults: readonly LinkFaultStatus[]): MetricSample[] {
+  const labels = faults.flatMap((fault) =>
+    [fault, ...(fault.alternatives ?? [])]
+      .filter(({ kind }) => kind !== 'path')
+      .map((place) => ({ net, state: fault.state ?? 'lossy', kind: place.kind, place: placeName(place), certain: String(!fault.alternatives) })),
+  );
+  // Two faults can share an alternative.
+  return [...new Map(labels.map((it) => [JSON.stringify(it), it])).values()].map((it) => [it, 1]);
+}
+
+function placeName(place: FaultPlace): string {
+  switch (place.kind) {
+    case 'interface':
+      return place.nic;
+    case 'trunk':
+      return place.sides.map((nics, side) => place.switches?.[side]?.join() || nics.join()).join(' - ');
+    case 'switch':
+      return place.switch;
+    case 'target':
+      return place.target;
+    case 'node':
+      return place.nodes.join();
+    case 'network':
+    case 'path':
+      return '';
+  }
 }
 
 export const LINK_METRICS: readonly StatusMetric[] = [
@@ -84,6 +114,11 @@ export const LINK_METRICS: readonly StatusMetric[] = [
     name: 'baton_link_jitter_seconds',
     help: 'The variation of the round-trip time between the two interfaces.',
     samples: valuePerPath(({ jitterMs }) => msToSeconds(jitterMs)),
+  },
+  {
+    name: 'baton_link_fault_info',
+    help: 'Always 1. Each series is a place that explains dead, lossy or slow paths. `certain` is false if other places fit as well.',
+    samples: ({ status }) => status.nets.flatMap(({ name, quality }) => faultSamples(name, quality?.faults ?? [])),
   },
   {
     name: 'baton_nic_blamed',

@@ -142,6 +142,8 @@ function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlar
       const keys = { key: `check ${name} on ${node}`, eventKey: isOwn ? `check ${name}` : undefined };
       return { ...keys, event: 'check-failed', ...causedOutage('check') };
     }
+    case 'paths-dead':
+      return { key: fact.key, eventKey: fact.key, event: 'path-degraded' };
     case 'banned':
       return { key: `ban ${name} on ${node}`, event: 'program-failed' };
     default:

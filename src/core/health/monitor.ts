@@ -49,6 +49,7 @@ import {
 import { evaluateLinkChange } from './nic-evaluation.js';
 import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
 import { qualityOf } from './quality/access.js';
+import { recordMulticast } from './quality/delivery.js';
 import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
 import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
@@ -134,6 +135,7 @@ export function startFullRateNicPolling(context: HealthContext, name?: string): 
     if (name !== undefined && net.name !== bridgedNetName(env, name)) continue;
     const windowMs = (env.cluster.timing.pollMisses + 2) * fullPollIntervalMs(env);
     enterFullPolling(context, net, windowMs, 'operator', {});
+    net.testedUntil = now + windowMs;
     net.pollDueAt = now;
     updatePollDeadlineForNet(state, net);
   }
@@ -357,7 +359,10 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   if (lost > 0) noteLostFrames(context, nic, key, lost);
   const isNew = recordPollFrame(context, nic, key, poll);
   const isOwn = poll.node === env.self.name;
-  if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);
+  if (!isOwn && poll.kind !== 'answer') {
+    recordMulticast(context, net, key);
+    handleRows(context, net, key, poll);
+  }
   if (!isOwn && poll.asks) {
     net.askedUntil = now + 2 * pollMs;
     if (net.polling === 'light') enterFullPolling(context, net, 0, 'asked', { by: key });

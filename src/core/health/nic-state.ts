@@ -212,4 +212,8 @@ export interface NetState {
    * fast rate. A peer at the slow rate is not expected to send at the fast one.
    */
   peers: Record<string, 'light' | 'full'>;
+  /** The latest unbroken run of each NIC's multicast poll frames that this node has sent or received. */
+  multicasts?: Record<NicKey, { since: Ms; at: Ms }>;
+  /** The end of the full polling that an operator has asked for. */
+  testedUntil?: Ms;
 }

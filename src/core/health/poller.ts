@@ -19,6 +19,7 @@ import type { Ms } from '../input.js';
 import { bridgedNetConfig } from './bridged.js';
 import { buildConnectivityRows } from './connectivity.js';
 import { keyForMulticast, buildKeyReport } from './keys.js';
+import { recordMulticast } from './quality/delivery.js';
 import { listPeerSessionsForPollFrame } from './session.js';
 import { nicsWithCarrier, NEVER, nicKey, type HealthState, type HealthContext } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
@@ -63,6 +64,7 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
   if (destination === undefined) return;
   nic.sequence++;
   if (kind !== 'answer') nic.round = (nic.round + 1) % 2 ** 32;
+  if (kind !== 'answer') recordMulticast(context, net, nic.key);
   // Include the session list and the connectivity rows in a frame only if other nodes will receive it, because this
   // node already has that information.
   const forPeers = kind !== 'answer' && net.members.length > net.nics.length;

@@ -9,6 +9,7 @@
  *   time · echoed time · time for which the echo was held                  6 · 6 · 4, in microseconds
  *   optional report: digest 4 · flags 1 · echo tally 4 · ARP tally 4 · count 1, and for each entry:
  *     member 2 · state 1 · tally 8 · totals 8 · loss 2 · round trip 3 · jitter 3
+ *   then, except from version 0.4.0, for each entry: delay 1 · latest round trip 3
  *
  * In a frame, 4 bytes follow the HMAC. The sender's driver puts into them the microseconds from the timestamp to the
  * departure, like the correction field of IEEE 1588, and the receiver's driver takes them out. They affect only latency.
@@ -34,12 +35,15 @@ export const REPORT_ENTRIES_MAX = 12;
 const BODY_OFFSET = 24;
 const HOST_DELAY_LENGTH = 4;
 const PATH_STATES = ['clean', 'lossy', 'congested'] as const;
+const DELAYS = ['normal', 'raised', 'high', 'slow'] as const;
 const LOADS = ['light', 'busy', 'full'] as const;
 const RATES = ['idle', 'watch', 'test'] as const;
 /** Round-trip times are sent in hundredths of a millisecond, and this value means that there is none. */
 const NO_TIME = 0xffffff;
 
 export type ProbeRate = (typeof RATES)[number];
+/** The latest round trip is `high` if it exceeds the limit, and `raised` if it is halfway there. `slow` is `high` that has lasted. */
+export type DelayLevel = (typeof DELAYS)[number];
 export type NicLoadLevel = (typeof LOADS)[number];
 
 export type NicLoadLevels = Record<'rx' | 'tx', NicLoadLevel>;
@@ -58,6 +62,7 @@ export interface PathMeasurement extends Tally {
   lossRatio: number;
   roundTripMs: Ms | null;
   jitterMs: Ms | null;
+  latest?: { delay: DelayLevel; roundTripMs: Ms };
 }
 
 /** The requests to the ping targets during a test, by ICMP and by ARP or neighbor discovery. */
@@ -136,9 +141,16 @@ function writeReport(writer: FieldWriter, report: QualityReport): void {
     writeTally(writer, measured.large, 2);
     writeTally(writer, measured.total, 4);
     writer.number(bounded(measured.lossRatio * 10_000, 10_000), 2);
-    for (const time of [measured.roundTripMs, measured.jitterMs])
-      writer.number(time === null ? NO_TIME : bounded(time * 100, NO_TIME - 1), 3);
+    for (const time of [measured.roundTripMs, measured.jitterMs]) writeTime(writer, time);
   }
+  for (const { measured } of report.entries) {
+    writer.number(DELAYS.indexOf(measured.latest?.delay ?? 'normal'), 1);
+    writeTime(writer, measured.latest?.roundTripMs ?? null);
+  }
+}
+
+function writeTime(writer: FieldWriter, time: Ms | null): void {
+  writer.number(time === null ? NO_TIME : bounded(time * 100, NO_TIME - 1), 3);
 }
 
 const readTally = (reader: FieldReader, length: 2 | 4): Tally => ({
@@ -174,12 +186,12 @@ function readBody(reader: FieldReader, end: number): LinkProbe | null {
     time: reader.number(6) / 1000,
     echo: reader.number(6) / 1000,
     heldMs: reader.number(4) / 1000,
-    report: reader.at < end ? readReport(reader) : null,
+    report: reader.at < end ? readReport(reader, end) : null,
   };
   return reader.broken ? null : probe;
 }
 
-function readReport(reader: FieldReader): QualityReport {
+function readReport(reader: FieldReader, end: number): QualityReport {
   const [digest, flags] = [reader.number(4), reader.number(1)];
   const witness = { echo: readTally(reader, 2), probe: readTally(reader, 2) };
   const entries: QualityReport['entries'] = [];
@@ -195,6 +207,10 @@ function readReport(reader: FieldReader): QualityReport {
       jitterMs: readTime(reader),
     };
     entries.push({ member, measured });
+  }
+  for (const { measured } of reader.at < end ? entries : []) {
+    const [delay, roundTripMs] = [DELAYS[reader.number(1)], readTime(reader)];
+    if (delay !== undefined && roundTripMs !== null) measured.latest = { delay, roundTripMs };
   }
   return {
     digest,

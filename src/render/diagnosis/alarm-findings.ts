@@ -6,6 +6,7 @@ import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-hear
 import type { NodeStatus } from '../../core/status.js';
 import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
+import { adviseOnSilence } from './path-findings.js';
 
 /** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
 export function isClusterWideAlarm(alarm: string): boolean {
@@ -31,7 +32,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         isOrdered: isLost && status.halted.includes(subject),
         severity,
         effect,
-        action,
+        action: (isLost && adviseOnSilence(status, subject)) || action,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
         topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,

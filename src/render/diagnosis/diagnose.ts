@@ -12,6 +12,7 @@ import { traitsOf, type Fact } from './fact.js';
 import type { Advice, Finding, Topic } from './finding.js';
 import { interfaceFindings } from './interface-findings.js';
 import { bestKnownServiceStates, packageFindings } from './package-findings.js';
+import { deadPathFindings } from './path-findings.js';
 import { standbyFindings } from './standby-findings.js';
 
 export interface Problem extends Finding {
@@ -33,6 +34,7 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     ...clusterFindings(status),
     ...interfaceFindings(status, reports),
     ...standbyFindings(status, services),
+    ...deadPathFindings(status),
   ];
   const summary = servicesSummary(services) || effectWithoutPackages(status);
   const groups = [...groupByCause(findings)].sort(([a], [b]) => rank(a) - rank(b));
@@ -61,7 +63,7 @@ export function factsOf(problem: Problem): Fact[] {
 /** Within one severity, packages come first, then failed nodes and interfaces, and then everything else. */
 function rank({ service, kind }: Finding): number {
   if (service !== undefined) return 0;
-  return traitsOf(kind).family === 'node' ? 1 : kind === 'nic-down' ? 2 : 3;
+  return traitsOf(kind).family === 'node' || kind === 'paths-dead' ? 1 : kind === 'nic-down' ? 2 : 3;
 }
 
 /** Maps each finding that has no known cause to the findings that follow from it, directly or indirectly. */

@@ -38,6 +38,11 @@ export const STATE_KINDS = {
     per: ['node', 'nic'],
     news: ['{nic} on {node} is impaired', '{nic} on {node} is no longer impaired'],
   },
+  'paths-dead': {
+    scope: 'several',
+    per: ['net'],
+    news: ['Part of network {net} is cut off', 'Network {net} is connected again'],
+  },
   'port-down': { news: ['Port {nic} on {node} is down', 'Port {nic} on {node} is up again'] },
   'on-standby-nic': {
     news: ['{node} uses its standby interface for {net}', '{node} uses its primary interface for {net}'],

@@ -3,8 +3,10 @@ import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
+import type { Attachment } from '../../core/link-status.js';
 import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
+import { formatAttachment } from '../text/fault-text.js';
 import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
@@ -15,6 +17,8 @@ export interface KnownNic extends NicCondition {
   nic: string;
   /** It is undefined if only the node's heartbeats are known, which do not report locks. */
   isLocked: boolean | undefined;
+  /** Where it was last plugged in, if that is known. */
+  attachments?: Attachment[] | undefined;
 }
 
 const isDown = ({ health }: KnownNic): boolean => health === 'down';
@@ -33,6 +37,7 @@ export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): K
         nic,
         health,
         ...(reason && { reason }),
+        attachments: status.nets.map(({ quality }) => quality?.attachments?.[`${node}/${nic}`]).find(Boolean),
         isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined),
       };
     });
@@ -51,6 +56,10 @@ export function describeDownNics(nics: readonly KnownNic[]): string[] {
   return [...new Set(clauses)];
 }
 
+function nicWithPort({ nic, attachments }: KnownNic): string {
+  return attachments ? `${nic} (${attachments.map(formatAttachment).join('; ')})` : nic;
+}
+
 /** Says how to repair the interfaces that are down. Any other interface in `nics` is a standby that should have taken over. */
 export function adviseOnNics(nics: readonly KnownNic[]): Advice {
   const disabled = nics.find(({ reason }) => reason === 'admin');
@@ -58,7 +67,7 @@ export function adviseOnNics(nics: readonly KnownNic[]): Advice {
   const down = nics.filter(isDown);
   const [first] = down;
   if (first === undefined) return { action: 'To see which links work, run `baton links`.' };
-  const names = joinWithAnd([...new Set(down.map(({ nic }) => nic))]);
+  const names = joinWithAnd([...new Set(down.map(nicWithPort))]);
   const parts = first.reason === 'missing' ? 'the device and the driver' : 'the cable and the switch port';
   return {
     fix: unlockFix(nics),

@@ -1,11 +1,13 @@
 /** Words the faults that the locator has found: what happens, which other places fit, and what to check. */
 import type { Attachment, FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/link-status.js';
-import { formatLatency, formatLoss, switchPortsOf } from './link-words.js';
+import { formatLatency, formatLoss, formatPort, switchPortsOf } from './link-words.js';
 import { abbreviateList, joinWithAnd } from './words.js';
 
 /** The details of each NIC, by `node/nic`. They supply the switch ports for a fault from version 0.4.0, which has none. */
 type Links = Record<string, LinkDetails>;
 type Place<Kind extends FaultPlace['kind']> = Extract<FaultPlace, { kind: Kind }>;
+
+const PLACES_NAMED = 5;
 
 const DIRECTIONS = {
   sends: {
@@ -17,8 +19,8 @@ const DIRECTIONS = {
   both: { verb: 'sends and receives', dead: 'can neither send nor receive', check: 'the interface' },
 } as const;
 
-export function formatAttachment({ switch: name, port }: Attachment): string {
-  return port === undefined ? `switch ${name}` : `switch ${name}, port ${port}`;
+export function formatAttachment({ switch: name, port, ...names }: Attachment): string {
+  return port === undefined ? `switch ${name}` : `switch ${name}, port ${formatPort({ port, ...names })}`;
 }
 
 function portsText({ nic, attachments }: Place<'interface'>, links: Links): string {
@@ -43,7 +45,8 @@ export function placeText(place: FaultPlace, links: Links = {}): string {
     case 'trunk': {
       const sides = place.sides.map((nics, side) => {
         const names = place.switches?.[side] ?? [];
-        return names.length > 0 ? names.join(', ') : `the switch of ${abbreviateList(nics)}`;
+        if (names.length === 0) return `the switch of ${abbreviateList(nics)}`;
+        return names.length === 1 ? names[0]! : `(${names.join(' or ')})`;
       });
       return `the trunk between ${sides.join(' and ')}`;
     }
@@ -80,7 +83,7 @@ function pathsText(place: Exclude<FaultPlace, { kind: 'interface' | 'node' }>, l
 }
 
 /** Says what is observed, as a clause without a final period. */
-function observation(fault: LinkFaultStatus, links: Links): string {
+export function faultObservation(fault: LinkFaultStatus, links: Links = {}): string {
   const share = `${formatLoss(fault.lossRatio)} of the ${fault.isOnlyLarge ? 'full-size ' : ''}frames`;
   const time = formatLatency(fault.roundTripMs ?? 0);
   if (fault.kind === 'node') return `nothing is received from ${joinWithAnd(fault.nodes)}`;
@@ -96,16 +99,21 @@ function observation(fault: LinkFaultStatus, links: Links): string {
     : `${share} ${paths} are lost`;
 }
 
-/** Returns the sentence that lists all places which fit the evidence, without a final period, or null if only one does. */
-export function ambiguityText(fault: LinkFaultStatus, links: Links = {}): string | null {
-  if (fault.alternatives === undefined) return null;
-  const places = [fault, ...fault.alternatives].map((place) => placeText(place, links));
-  return `The fault is in ${places.slice(0, -1).join(', in ')} or in ${places.at(-1)}; the evidence fits each`;
+/** Lists all places that fit the evidence, as in "A, B or C". */
+function placeList(fault: LinkFaultStatus, links: Links): string {
+  const places = [fault, ...(fault.alternatives ?? [])].map((place) => placeText(place, links));
+  const named = places.length > PLACES_NAMED ? [...places.slice(0, PLACES_NAMED - 1), `${places.length - PLACES_NAMED + 1} other places`] : places;
+  return named.length === 1 ? named[0]! : `${named.slice(0, -1).join(', ')}, or ${named.at(-1)}`;
 }
 
-/** Says what is observed and which places fit, for an alarm. It begins in lower case, and has no final period. */
-export function faultStatement(fault: LinkFaultStatus, links: Links = {}): string {
-  return [observation(fault, links), ambiguityText(fault, links) ?? []].flat().join('. ');
+/** Says where the fault is, or which places fit, in a sentence without a final period. */
+export function locationText(fault: LinkFaultStatus, links: Links = {}): string {
+  return `${fault.alternatives ? 'baton cannot tell whether the' : 'The'} fault is in ${placeList(fault, links)}`;
+}
+
+/** Says in full sentences where to look. */
+export function placesToCheck(fault: LinkFaultStatus): string {
+  return fault.alternatives ? `${locationText(fault)}. Check them in that order.` : `Check ${placeText(fault)}.`;
 }
 
 function advice(fault: LinkFaultStatus): string {
@@ -131,7 +139,9 @@ function advice(fault: LinkFaultStatus): string {
 
 /** Says in full sentences what is observed, and where to look. */
 export function faultSentence(fault: LinkFaultStatus, links: Links = {}): string {
-  const text = `${faultStatement(fault, links)}.${fault.alternatives ? '' : ` ${advice(fault)}`}`;
+  const location = fault.alternatives ? [`${locationText(fault, links)}.`] : [];
+  const check = fault.alternatives && fault.kind !== 'network' ? [] : [advice(fault)];
+  const text = [`${faultObservation(fault, links)}.`, ...location, ...check].join(' ');
   // The name of a NIC keeps its case.
   return fault.kind === 'interface' && fault.state !== 'slow' ? text : text[0]!.toUpperCase() + text.slice(1);
 }

@@ -29,11 +29,6 @@ export function nicsByNetwork(cluster: Cluster | null): Record<string, string[]>
   return known;
 }
 
-export function nicsBySwitch(cluster: Cluster | null): Record<string, string[]> {
-  const switches = Object.entries(cluster?.switches ?? {});
-  return Object.fromEntries(switches.map(([name, ports]) => [name, ports.map((port) => port.replace('.', '/'))]));
-}
-
 /**
  * Polls `net`, or all networks if it is absent, and returns the connectivity matrices. Without the configuration, a NIC
  * from which no frame was ever received has no row.
@@ -49,6 +44,6 @@ export async function measureConnectivity(
   // Repeat the request, so that all NICs are still sending poll frames while the status is read.
   await control.ask(request);
   const daemon = await control.status();
-  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster), nicsBySwitch(cluster));
+  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster));
   return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
 }

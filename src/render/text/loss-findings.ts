@@ -1,4 +1,4 @@
-/** Says in sentences where a network loses frames. */
+/** Says in sentences where a network has dead, lossy or slow paths. */
 import type { LinkDetails, LinkQualityStatus } from '../../core/link-status.js';
 import { faultSentence } from './fault-text.js';
 import { formatLoss } from './link-words.js';
@@ -10,7 +10,7 @@ export interface MeasuredNetwork {
   links?: Record<string, LinkDetails>;
 }
 
-/** Returns a sentence for each fault, or one for the lossy paths if there is no fault yet. It is empty without loss. */
+/** Returns a sentence for each fault, or one for the lossy paths if there is no fault yet. It is empty if all is well. */
 export function lossFindings({ quality, links = {} }: MeasuredNetwork): string[] {
   if (quality === undefined) return [];
   if (quality.faults.length > 0) return quality.faults.map((fault) => faultSentence(fault, links));

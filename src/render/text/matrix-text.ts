@@ -13,20 +13,22 @@ export function connectivityMatrixText(matrix: NetworkConnectivity, paint: Color
   const pathOf = pathLookup(matrix);
   const heard = new Set(matrix.heard.map(({ from, to }) => `${from} ${to}`));
   const loss = (from: string, to: string): string => {
-    const [path, isHeard] = [pathOf(from, to), heard.has(`${from} ${to}`)];
-    if (!isHeard && matrix.polling === 'full') return paint.bad('lost');
+    const path = pathOf(from, to);
     if (path !== undefined) return lossText(path, paint);
-    return isHeard ? paint.good('ok') : paint.dim('.');
+    return heard.has(`${from} ${to}`) ? paint.good('ok') : paint.dim('.');
   };
   const roundTrip = (from: string, to: string): string => {
-    const ms = pathOf(from, to)?.roundTripMs;
-    return ms === undefined ? paint.dim('.') : formatLatency(ms);
+    const { roundTripMs, state } = pathOf(from, to) ?? {};
+    if (roundTripMs === undefined) return paint.dim('.');
+    return state === 'slow' ? paint.warn(formatLatency(roundTripMs)) : formatLatency(roundTripMs);
   };
-  const paths = matrix.quality?.paths ?? [];
+  const { paths: between = [], targetPaths = [] } = matrix.quality ?? {};
+  const paths = [...between, ...targetPaths];
+  const receivers = [...matrix.nics, ...new Set(targetPaths.map(({ to }) => to))];
   const sections = [
-    [...(paths.length > 0 ? ['Loss'] : []), ...grid(matrix.nics, loss, paint)],
+    [...(paths.length > 0 ? ['Loss'] : []), ...grid(matrix.nics, receivers, loss, paint)],
     paths.some(({ roundTripMs }) => roundTripMs !== undefined)
-      ? ['Round-trip time', ...grid(matrix.nics, roundTrip, paint)]
+      ? ['Round-trip time', ...grid(matrix.nics, receivers, roundTrip, paint)]
       : [],
     linkTable(matrix, paint),
   ].filter((lines) => lines.length > 0);
@@ -39,16 +41,17 @@ export function connectivityMatrixText(matrix: NetworkConnectivity, paint: Color
 
 export function lossText({ state, lossRatio }: PathQualityStatus, paint: Colorizer): string {
   const loss = formatLoss(lossRatio);
-  if (state === 'congested') return paint.warn(`${loss} congested`);
+  if (state === 'dead') return paint.bad('lost');
+  if (state === 'congested' || state === 'slow') return paint.warn(`${loss} ${state}`);
   return state === 'lossy' ? paint.bad(loss) : paint.good(loss);
 }
 
 /** Formats a table of senders and receivers. Columns that do not fit on a line continue in another table. */
-function grid(nics: readonly string[], cell: (from: string, to: string) => string, paint: Colorizer): string[] {
+function grid(nics: readonly string[], receivers: readonly string[], cell: (from: string, to: string) => string, paint: Colorizer): string[] {
   const labelWidth = Math.max(...[CORNER, ...nics].map(visibleWidth));
   const blocks: { title: string; cells: string[] }[][] = [];
   let used = Infinity;
-  for (const to of nics) {
+  for (const to of receivers) {
     const cells = nics.map((from) => (from === to ? paint.dim('-') : cell(from, to)));
     const width = 2 + Math.max(...[to, ...cells].map(visibleWidth));
     if (used + width > LINE_WIDTH) {
@@ -67,15 +70,17 @@ function grid(nics: readonly string[], cell: (from: string, to: string) => strin
   );
 }
 
-function linkTable({ nics, links = {} }: NetworkConnectivity, paint: Colorizer): string[] {
+function linkTable({ nics, links = {}, quality }: NetworkConnectivity, paint: Colorizer): string[] {
   const rows = nics.flatMap((nic) => {
     const link = links[nic] ?? {};
+    // LLDP says nothing about a pulled cable, and nothing if only the configuration file names the switch.
+    const [known] = link.ports ? [] : (quality?.attachments?.[nic] ?? []);
     const ports = Object.entries(link.ports ?? {}).map(([name, port]) => [`  ${name}`, port] as const);
     return [[nic, link] as const, ...ports].map(([name, details]) => [
       name,
       formatSpeed(details),
-      details.neighbor?.switch ?? '',
-      details.neighbor ? formatPort(details.neighbor) : '',
+      details.neighbor?.switch ?? known?.switch ?? '',
+      details.neighbor ? formatPort(details.neighbor) : (known?.port ?? ''),
     ]);
   });
   if (rows.every(([, ...details]) => details.join('') === '')) return [];
@@ -88,7 +93,7 @@ function linkTable({ nics, links = {} }: NetworkConnectivity, paint: Colorizer):
 
 function conclusion(matrix: NetworkConnectivity, paint: Colorizer): string[] {
   const say = (text: string, color: Colorizer['good']): string[] => wrapWords(text).map(color);
-  const faults = [...matrix.suspicions.map(({ text }) => text), ...lossFindings(matrix)];
+  const faults = [...new Set([...matrix.suspicions.map(({ text }) => text), ...lossFindings(matrix)])];
   if (faults.length > 0) return faults.flatMap((text) => say(text, paint.bad));
   if (matrix.polling === 'light' && !matrix.routed)
     return say(

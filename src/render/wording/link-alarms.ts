@@ -4,7 +4,7 @@ import type { Ms } from '../../core/input.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import { formatLossRatio } from '../../core/loss-text.js';
 import { advised } from '../alarm/entry.js';
-import { faultStatement } from '../text/fault-text.js';
+import { faultObservation, locationText } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
@@ -32,14 +32,13 @@ export function describeLossyPath(
   { net, fault, others, detour, hasTargets }: AlarmFacts['path-degraded'],
   env: AlarmPlace,
 ): string | AlarmWords {
-  if (fault.kind !== 'trunk' && fault.kind !== 'path') return `on network ${net}, ${faultStatement(fault)}`;
   const more = others === 0 ? '' : `, and ${others} more ${others === 1 ? 'path loses' : 'paths lose'} frames`;
   const loss =
-    fault.kind === 'trunk'
-      ? `the link between two switches of network ${net} loses ${lossText(fault)}. It connects ${fault.sides.map((side) => side.join(', ')).join(' with ')}`
-      : `on network ${net}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`;
+    fault.kind === 'path'
+      ? `on network ${net}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`
+      : `on network ${net}, ${faultObservation(fault)}. ${locationText(fault)}`;
   if (detour) return withOutcome(`${loss}. ${detour.nic} reaches the ping targets across it`, detour.outcome, net, env);
-  if (fault.kind === 'trunk') return loss;
+  if (fault.kind !== 'path') return loss;
   return `${loss}. baton cannot tell where the fault is, so it moves nothing${hasTargets ? '' : '. A ping target would help to locate it'}`;
 }
 
@@ -67,9 +66,10 @@ function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: 
   }
 }
 
-export function describeSlowPath({ net, ends, lastMs, leastMs, limitMs }: AlarmFacts['path-slow']): string {
+export function describeSlowPath({ net, fault, ends, lastMs, leastMs, limitMs }: AlarmFacts['path-slow']): string {
   const norm = limitMs === undefined ? `instead of ${timeText(leastMs)}` : `and the limit is ${timeText(limitMs)}`;
-  return `on network ${net}, a round trip between ${ends.map(nicText).join(' and ')} takes ${timeText(lastMs)}, ${norm}`;
+  const slow = `on network ${net}, a round trip between ${ends.map(nicText).join(' and ')} takes ${timeText(lastMs)}, ${norm}`;
+  return fault.kind === 'path' ? slow : `${slow}. ${locationText(fault)}`;
 }
 
 export function describeSlowLink({

@@ -1,20 +1,25 @@
 /** Raises the alarms about loss and latency. They say where the fault is, what baton did, and what clients notice. */
 import { clearAlarm, raiseAlarm } from '../../journal.js';
+import type { LinkFaultStatus } from '../../link-status.js';
 import { bridgedNetConfig } from '../bridged.js';
 import { describeSwitchPort } from '../link-facts.js';
 import type { NetState, NicState } from '../nic-state.js';
 import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { hasTargetFault } from '../target-quality.js';
+import { explainTable, type LocatedFault } from './faults.js';
 import { hasAddresses } from './load.js';
 import { limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
-import type { NetQuality } from './state.js';
+import type { NetQuality, NicQuality } from './state.js';
+import { isToTarget } from './suspects.js';
+import { buildPathTable } from './table.js';
 import type { LossOutcome } from '../../alarm.js';
 
 /**
  * The delays of the alarms, in samples. A move gets time to finish, so that the notification can report it, and a test
  * gets time to locate the fault before a path is named.
  */
-const DELAY_SAMPLES = { moved: 1, move: 3, trunk: 4, path: 40, slow: 20 };
+const DELAY_SAMPLES = { moved: 1, move: 3, located: 4, path: 40 };
 
 export function updateLossAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
   const { env, state, now } = context;
@@ -33,35 +38,64 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
       raiseAlarm(context, key, 'link-degraded', { net: net.name, nic: name, fault, port, outcome }, fault);
     }
   }
-  const isOwn = (key: string): boolean => key.startsWith(`${env.self.name}/`);
-  const paths = quality.faults.filter(
-    (it) => it.kind === 'trunk' || (it.kind === 'path' && [it.from, it.to].some(isOwn)),
-  );
-  const [fault] = paths;
+  if (quality.faults.some((fault) => concernsPaths(context, fault))) quality.unexplainedSince ??= now;
+  else quality.unexplainedSince = null;
+}
+
+/** Returns whether the fault is this node's to report, but not that of one interface. */
+function concernsPaths({ env }: HealthContextWithoutActions, fault: LinkFaultStatus): boolean {
+  if (fault.kind !== 'path') return fault.kind !== 'interface';
+  return [fault.from, fault.to].some((key) => key.startsWith(`${env.self.name}/`));
+}
+
+/** Updates the alarms about paths. Dead paths between NICs have none, because the NIC or the node is reported as down. */
+export function updatePathAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
+  const isDelayed = ({ pairs }: NicQuality): boolean =>
+    Object.values(pairs).some(({ reception }) => reception?.latency?.slowSince != null);
+  const isQuiet = quality.faults.length === 0 && !Object.values(quality.nics).some(isDelayed) && !hasTargetFault(context, net);
+  const faults = isQuiet ? [] : explainTable(context, net, buildPathTable(context, net));
+  updateDegradedAlarm(context, net, quality, faults);
+  updateSlowAlarm(context, net, faults);
+}
+
+function updateDegradedAlarm(context: HealthContext, net: NetState, quality: NetQuality, located: LocatedFault[]): void {
+  const { env, state, now } = context;
   const key = `path-degraded ${net.name}`;
-  if (fault === undefined || fault.kind === 'interface') {
-    quality.unexplainedSince = null;
+  const faults = located
+    .map(({ fault }) => fault)
+    .filter((it) => (it.state === 'lossy' ? concernsPaths(context, it) : it.state === 'dead' && it.kind === 'target'));
+  const [fault] = faults;
+  if (fault === undefined) {
+    delete quality.pathFaultSince;
     return clearAlarm(context, key);
   }
-  quality.unexplainedSince ??= now;
+  quality.pathFaultSince ??= now;
   // Chance makes one of many paths lossy now and then, but does not keep it near the threshold.
   const isCertain = fault.lossRatio >= 0.9 * limitsOf(env, net.name).lossRatio;
-  if (
-    key in state.alarms ||
-    (isCertain && now - quality.unexplainedSince >= DELAY_SAMPLES[fault.kind === 'path' ? 'path' : 'trunk'] * sampleMs)
-  ) {
-    const behind = net.nics.find((name) => quality.nics[name]?.detour);
-    const detour =
-      behind === undefined ? null : { nic: behind, outcome: findOutcome(context, net, state.nics[behind]!, quality) };
-    const hasTargets = bridgedNetConfig(env, net.name).targets.length > 0;
-    raiseAlarm(
-      context,
-      key,
-      'path-degraded',
-      { net: net.name, fault, others: paths.length - 1, detour, hasTargets },
+  const delayMs = DELAY_SAMPLES[fault.kind === 'path' ? 'path' : 'located'] * paceOf(env.cluster).sampleMs;
+  if (!(key in state.alarms) && (!isCertain || now - quality.pathFaultSince < delayMs)) return;
+  const behind = net.nics.find((name) => quality.nics[name]?.detour);
+  const detour =
+    behind === undefined ? null : { nic: behind, outcome: findOutcome(context, net, state.nics[behind]!, quality) };
+  const hasTargets = bridgedNetConfig(env, net.name).targets.length > 0;
+  raiseAlarm(context, key, 'path-degraded', { net: net.name, fault, others: faults.length - 1, detour, hasTargets }, fault);
+}
+
+function updateSlowAlarm(context: HealthContext, net: NetState, faults: readonly LocatedFault[]): void {
+  const key = `path-slow ${net.name}`;
+  for (const { fault, rows } of faults) {
+    const row = rows.find(({ state, leastMs }) => state === 'slow' && leastMs !== undefined);
+    if (row === undefined) continue;
+    return raiseAlarm(context, key, 'path-slow', {
+      net: net.name,
       fault,
-    );
+      ends: isToTarget(row) ? [row.from, row.to] : [row.to, row.from],
+      lastMs: row.latest!.roundTripMs,
+      leastMs: row.leastMs!,
+      limitMs: bridgedNetConfig(context.env, net.name).quality?.latencyMs,
+    });
   }
+  clearAlarm(context, key);
 }
 
 function findOutcome(
@@ -91,25 +125,4 @@ function findOutcome(
   if (served.length === 0) return { kind: 'no-clean-standby' };
   if (cleaner.length === 0) return { kind: 'nothing-better' };
   return { kind: 'can-move', package: served[0]!, to: cleaner[0]!.split('/')[0]! };
-}
-
-export function updateLatencyAlarm(context: HealthContext, net: NetState, quality: NetQuality): void {
-  const { env, state, now } = context;
-  const pace = paceOf(env.cluster);
-  const key = `path-slow ${net.name}`;
-  for (const name in quality.nics)
-    for (const [from, { reception }] of Object.entries(quality.nics[name]!.pairs)) {
-      if (!reception?.latency || now - reception.at > 2 * pace.outageMs) continue;
-      const { slowSince, lastMs, leastMs } = reception.latency;
-      if (slowSince === null || reception.at - slowSince < DELAY_SAMPLES.slow * pace.sampleMs) continue;
-      const limitMs = bridgedNetConfig(env, net.name).quality?.latencyMs;
-      return raiseAlarm(context, key, 'path-slow', {
-        net: net.name,
-        ends: [state.nics[name]!.key, from],
-        lastMs,
-        leastMs,
-        limitMs,
-      });
-    }
-  clearAlarm(context, key);
 }

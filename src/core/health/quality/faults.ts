@@ -1,54 +1,125 @@
-/** Lists the located and unlocated faults of a network, for the alarms and the status. */
-import type { LinkFaultStatus } from '../../link-status.js';
+/** Gives the locator the evidence of the table of paths, once each for dead, lossy and slow paths. */
+import type { Ms } from '../../input.js';
+import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../link-status.js';
 import type { NetState } from '../nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
-import { findLossyTrunk, isLossy, losesOnlyLarge, nearEnd } from './locate.js';
-import type { LossMatrix, MeasuredPath } from './matrix.js';
-import { lossRatio, sumTallies } from './reception.js';
-import type { Direction, NetQuality } from './state.js';
+import { listAttachments } from './attachments.js';
+import { CLEAR_FACTOR } from './blame.js';
+import { locateFaults, type Explanation } from './locate.js';
+import { paceOf } from './pace.js';
+import { describeLoss } from './proven-loss.js';
+import { isToTarget, trunkPlace, type Layout, type Path, type Suspect } from './suspects.js';
+import type { PathRow, PathTable } from './table.js';
 
-export function listFaults(
-  { state }: HealthContextWithoutActions,
-  net: NetState,
-  quality: NetQuality,
-  { paths, witnesses }: LossMatrix,
-): LinkFaultStatus[] {
-  const faults: LinkFaultStatus[] = [];
-  let unexplained = paths;
-  for (const { nic: name, key: nic } of net.members) {
-    const own = state.nics[name]?.key === nic ? quality.nics[name]?.blame : undefined;
-    const found = own ?? (nic in witnesses ? quality.rows[nic] : undefined);
-    const ways = (['sends', 'receives'] as const).filter((way) => found?.[way]);
-    const isIts = (path: MeasuredPath): boolean => ways.some((way: Direction) => nearEnd(path, way) === nic);
-    if (!paths.some(isIts)) continue;
-    faults.push({
-      kind: 'interface',
-      nic,
-      direction: ways[1] ? 'both' : ways[0]!,
-      ...describeLoss(paths.filter(isIts)),
-    });
-    unexplained = unexplained.filter((path) => !isIts(path));
-  }
-  const lossy = unexplained.filter(isLossy);
-  if (lossy.length === 0) return faults;
-  const sides = findLossyTrunk(unexplained) ?? lastingTrunk(quality.faults, lossy);
-  if (sides !== null) return [...faults, { kind: 'trunk', sides, ...describeLoss(lossy) }];
-  const worstFirst = lossy.sort((a, b) => b.lossRatio - a.lossRatio);
+export interface LocatedFault {
+  fault: LinkFaultStatus;
+  rows: PathRow[];
+}
+
+/** Nodes that fall silent within this many samples of each other may have a common cause. */
+const TOGETHER_SAMPLES = 4;
+/** Loss is placed at a switch or a known trunk once this share of the paths that would cross it are lossy. */
+const LOSSY_SHARE = 0.75;
+
+const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+export function explainTable(context: HealthContextWithoutActions, net: NetState, table: PathTable): LocatedFault[] {
+  if (table.rows.every(({ state }) => state === 'clean' || state === 'congested')) return [];
+  const layout: Layout = {
+    nics: net.members.map(({ key }) => key),
+    attachments: listAttachments(context, net),
+    togetherMs: TOGETHER_SAMPLES * paceOf(context.env.cluster).sampleMs,
+  };
+  const proven = context.state.quality?.nets[net.name]?.faults ?? [];
   return [
-    ...faults,
-    ...worstFirst.map((path) => ({ kind: 'path' as const, from: path.from, to: path.to, ...describeLoss([path]) })),
+    ...explainDeadPaths(context, table, layout).map((it) => describeFault(it, 'dead')),
+    ...explainLossyPaths(table, layout, proven).map((it) => describeFault(it, 'lossy')),
+    ...explainSlowPaths(table, layout).map((it) => describeFault(it, 'slow')),
   ];
 }
 
-/** Returns the trunk that an earlier test found, if it still explains every lossy path. */
-function lastingTrunk(faults: readonly LinkFaultStatus[], lossy: readonly MeasuredPath[]): [string[], string[]] | null {
-  const sides = faults.find((fault) => fault.kind === 'trunk')?.sides;
-  return sides && lossy.every(({ from, to }) => sides[0].includes(from) !== sides[0].includes(to)) ? sides : null;
+function describeFault({ place, explains, alternatives }: Explanation, state: FaultyPathState): LocatedFault {
+  const rows = explains as PathRow[];
+  // A round trip to a target has its own loss and length, so it counts only if there is nothing else.
+  const between = rows.filter((row) => !isToTarget(row));
+  const shown = between.length > 0 ? between : rows;
+  const extent = {
+    dead: () => ({ lossRatio: 1 }),
+    lossy: () => describeLoss(shown),
+    slow: () => ({ lossRatio: 0, roundTripMs: mean(shown.map(({ latest }) => latest!.roundTripMs)) }),
+  }[state]();
+  return { fault: { ...place, state, ...extent, ...(alternatives.length > 0 && { alternatives }) }, rows };
 }
 
-function describeLoss(paths: readonly MeasuredPath[]): Pick<LinkFaultStatus, 'lossRatio' | 'isOnlyLarge'> {
-  const overall = paths.reduce((sum, path) => sum + path.lossRatio, 0) / paths.length;
-  if (!losesOnlyLarge(paths)) return { lossRatio: overall };
-  const share = lossRatio(sumTallies(paths.map(({ large }) => large))) / lossRatio(sumTallies(paths));
-  return { lossRatio: Math.min(1, overall * share), isOnlyLarge: true };
+/** A path vouches for its parts only if it has delivered a frame since the latest fault began. */
+function explainDeadPaths(context: HealthContextWithoutActions, { rows, deliveries }: PathTable, layout: Layout): Explanation[] {
+  const { env, state, now } = context;
+  const faulty = rows.filter((row) => row.state === 'dead');
+  const since = faulty.reduce((latest, { deadBy }) => Math.max(latest, deadBy!), now - 2 * paceOf(env.cluster).outageMs);
+  const working = [...deliveries.paths, ...rows.filter(isToTarget)].filter(
+    ({ heardAt, deadBy }) => deadBy === undefined && heardAt! > since,
+  );
+  const { pollMs, heartbeatMs } = env.cluster.timing;
+  const silentSince: Record<string, Ms> = {};
+  for (const { node, health, heardAt } of Object.values(state.peers))
+    if (health !== 'left' && (health !== 'alive' || now - heardAt > 3 * Math.max(pollMs, heartbeatMs)))
+      silentSince[node] = heardAt;
+  return locateFaults({ faulty, working, unplugged: deliveries.unplugged, silentSince }, layout);
+}
+
+/** A round trip takes both directions, and so does a delay. Paths become slow one by one, so all long ones count together. */
+function explainSlowPaths({ rows }: PathTable, layout: Layout): Explanation[] {
+  const faulty = rows.filter(({ latest }) => latest?.delay === 'slow' || latest?.delay === 'high');
+  const isLong = ({ from, to }: Path): boolean => faulty.some((row) => row.from === to && row.to === from);
+  const normal = rows.filter((row) => row.latest?.delay === 'normal' && !isLong(row));
+  const working = normal.flatMap((row): Path[] => (isToTarget(row) ? [row] : [row, { from: row.to, to: row.from }]));
+  const hasLasted = ({ explains }: Explanation): boolean => (explains as PathRow[]).some(({ state }) => state === 'slow');
+  return rows.some(({ state }) => state === 'slow') ? locateFaults({ faulty, working }, layout).filter(hasLasted) : [];
+}
+
+/** Loss is random, so the mere absence of a clean path proves nothing against a place. */
+function explainLossyPaths({ rows }: PathTable, layout: Layout, proven: readonly LinkFaultStatus[]): Explanation[] {
+  const lossy = rows.filter(({ state }) => state === 'lossy').sort((a, b) => b.lossRatio - a.lossRatio);
+  if (lossy.length === 0) return [];
+  const rate = mean(lossy.map(({ lossRatio }) => lossRatio));
+  const working = rows.filter(({ state, lossRatio }) => state !== 'lossy' && state !== 'congested' && lossRatio < rate / CLEAR_FACTOR);
+  const between = rows.filter((row) => !isToTarget(row) && row.state !== 'dead');
+  const isWidespread = (place: FaultPlace): boolean => {
+    const crossing = between.filter((row) => crosses(place, row));
+    return crossing.filter(({ state }) => state === 'lossy').length >= LOSSY_SHARE * crossing.length;
+  };
+  const hasProof = ({ place }: Suspect): boolean => {
+    const isKnown = place.kind === 'switch' ? place.nics.length > 1 : place.kind === 'trunk' && place.switches;
+    return Boolean(isKnown) && between.some((row) => working.includes(row)) && isWidespread(place);
+  };
+  const findings = proven.flatMap((fault) => provenSuspect(fault, lossy, layout) ?? []);
+  // A NIC's loss to other NICs explains its loss to a target, unless those others are to blame.
+  const isOthers = (row: Path, nic: string): boolean =>
+    findings.some(({ place }) => place.kind === 'interface' && place.nic !== nic && crosses(place, row));
+  const hasOwnLoss = (nic: string): boolean =>
+    lossy.some((row) => !isToTarget(row) && (row.from === nic || row.to === nic) && !isOthers(row, nic));
+  const faulty = lossy.filter((row) => !isToTarget(row) || !hasOwnLoss(row.from));
+  return locateFaults({ faulty, working }, layout, (suspects) => [
+    ...findings,
+    ...suspects.filter((it) => it.place.kind === 'target' || hasProof(it)),
+  ]);
+}
+
+function crosses(place: FaultPlace, { from, to }: Path): boolean {
+  if (place.kind === 'interface')
+    return (from === place.nic && place.direction !== 'receives') || (to === place.nic && place.direction !== 'sends');
+  if (place.kind === 'switch') return place.nics.includes(from) || place.nics.includes(to);
+  if (place.kind !== 'trunk') return false;
+  const leaves = (side: 0 | 1): boolean => place.sides[side].includes(from) && place.sides[1 - side]!.includes(to);
+  return place.failsFrom === undefined ? leaves(0) || leaves(1) : leaves(place.failsFrom);
+}
+
+function provenSuspect(fault: LinkFaultStatus, lossy: readonly PathRow[], layout: Layout): Suspect | null {
+  const explains = lossy.filter((row) => !isToTarget(row) && crosses(fault, row));
+  if (explains.length === 0) return null;
+  if (fault.kind === 'trunk') return { place: trunkPlace(layout, ...fault.sides), explains };
+  if (fault.kind !== 'interface') return null;
+  const { kind, nic, direction } = fault;
+  const attachments = layout.attachments[nic];
+  return { place: { kind, nic, direction, ...(attachments && { attachments }) }, explains };
 }

@@ -19,7 +19,7 @@ import {
   nearEnd,
   reachesTargetsWorse,
   touches,
-} from './locate.js';
+} from './blame.js';
 import { hasAddresses } from './load.js';
 import { witnessTallies, type LossMatrix, type MeasuredPath } from './matrix.js';
 import { paceOf } from './pace.js';

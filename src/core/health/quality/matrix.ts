@@ -34,8 +34,8 @@ export function witnessTallies({ witness }: NicQuality): WitnessTallies {
 
 /** Returns the paths from which a probe or a report has arrived recently. */
 export function buildLossMatrix({ env, state, now }: HealthContextWithoutActions, net: NetState): LossMatrix {
-  const pace = paceOf(env.cluster);
-  const freshAfter = now - 2 * pace.outageMs;
+  const limits = limitsOf(env, net.name);
+  const freshAfter = now - 2 * limits.pace.outageMs;
   const { nics = {}, rows = {} } = state.quality?.nets[net.name] ?? {};
   const matrix: LossMatrix = { paths: [], witnesses: {} };
   for (const [name, nic] of Object.entries(nics)) {
@@ -44,7 +44,7 @@ export function buildLossMatrix({ env, state, now }: HealthContextWithoutActions
     matrix.witnesses[to] = witnessTallies(nic);
     for (const [from, { reception }] of Object.entries(nic.pairs))
       if (reception !== null && reception.at > freshAfter)
-        matrix.paths.push({ from, to, ...measurePath(reception, now, pace) });
+        matrix.paths.push({ from, to, ...measurePath(reception, now, limits) });
   }
   for (const [to, row] of Object.entries(rows)) {
     if (row.at <= freshAfter) continue;

@@ -1,9 +1,12 @@
 /**
  * The entry point of the loss and latency measurement, which runs with the polls of each network.
  *
- *   rate ─▶ sender ┄┄probes┄┄▶ receiver ─▶ reception ─▶ matrix ─▶ locate ─▶ judge ─▶ verdicts, lossy-nets
- *    ▲                            │         witness ────▲                     └────▶ faults ─▶ alarms
- *    └── a lost poll or probe ────┘
+ *   rate ─▶ sender ┄┄probes┄┄▶ receiver ─▶ reception ─▶ matrix ─▶ blame ─▶ judge ─▶ verdicts, lossy-nets
+ *    ▲                            │         witness ────▲│                    └────▶ proven-loss
+ *    └── a lost poll or probe ────┘                      ▼                             ▼
+ *                           delivery, ping targets ─▶ table ─▶ suspects ─▶ locate ─▶ faults ─▶ alarms, status
+ *
+ * Only the upper branch moves traffic.
  */
 import type { LinkQualityStatus } from '../../link-status.js';
 import { retainEntries } from '../../removed-names.js';
@@ -12,16 +15,20 @@ import type { NetState } from '../nic-state.js';
 import { enterFullPolling } from '../poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, qualityOf } from './access.js';
-import { updateLatencyAlarm, updateLossAlarms } from './alarms.js';
-import { listFaults } from './faults.js';
+import { updateLossAlarms, updatePathAlarms } from './alarms.js';
+import { listAttachments, rememberNeighbors } from './attachments.js';
+import { explainTable } from './faults.js';
 import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
 import { buildLossMatrix } from './matrix.js';
 import { paceOf } from './pace.js';
+import { listProvenLoss } from './proven-loss.js';
 import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
 import { sendProbeRound } from './sender.js';
 import type { NetQuality, Reception } from './state.js';
+import { buildPathTable, describeRow } from './table.js';
+import { isToTarget } from './suspects.js';
 import { isUnderTest } from './witness.js';
 
 /** A test goes on while any path has a score above this, which one lost probe alone does not reach. */
@@ -53,7 +60,10 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   sendProbeRound(context, net, rate);
   if (now - quality.judgedAt < sampleMs / 2) return false;
   quality.judgedAt = now;
-  return evaluate(context, net, quality);
+  rememberNeighbors(context, net, quality);
+  const hasChanged = evaluate(context, net, quality);
+  updatePathAlarms(context, net, quality);
+  return hasChanged;
 }
 
 function receptions({ nics }: NetQuality): Reception[] {
@@ -63,7 +73,6 @@ function receptions({ nics }: NetQuality): Reception[] {
 function evaluate(context: HealthContext, net: NetState, quality: NetQuality): boolean {
   const { env, state, now } = context;
   const { sampleMs, outageMs, windowMs } = paceOf(env.cluster);
-  updateLatencyAlarm(context, net, quality);
   const paths = receptions(quality);
   for (const path of paths) if (now - path.at > 2 * outageMs) discardEvidence(path);
   for (const nic of Object.values(quality.nics))
@@ -79,7 +88,7 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
   if (isQuiet) return false;
   const matrix = buildLossMatrix(context, net);
   const hasChanged = judgeLocalNics(context, net, matrix);
-  quality.faults = listFaults(context, net, quality, matrix);
+  quality.faults = listProvenLoss(context, net, quality, matrix);
   updateLossAlarms(context, net, quality);
   updateOwnLossyNet(context, net, quality);
   // Locating a fault, and finding a better way, both take the probes of a test.
@@ -110,21 +119,20 @@ export function retainConfiguredQuality(context: HealthContextWithoutActions): v
     retainEntries<unknown>(byNet, (net) => net in state.nets);
   for (const [name, net] of Object.entries(quality.nets)) {
     retainEntries(net.nics, (nic) => state.nics[nic]?.net === name);
-    for (const byNic of [net.rows, ...Object.values(net.nics).map(({ pairs }) => pairs)])
+    for (const byNic of [net.rows, net.neighbors ?? {}, state.nets[name]!.multicasts ?? {}, ...Object.values(net.nics).map(({ pairs }) => pairs)])
       retainEntries<unknown>(byNic, (key) => state.netOf[key] === name);
   }
   discardUnsteadySamples(context);
 }
 
 export function linkQualityStatus(context: HealthContextWithoutActions, net: NetState): LinkQualityStatus {
-  const { state } = context;
-  const paths = buildLossMatrix(context, net).paths.map(({ from, to, total, roundTripMs, jitterMs, ...measured }) => ({
-    from,
-    to,
-    state: measured.state,
-    ...total,
-    lossRatio: measured.lossRatio,
-    ...(roundTripMs !== null && jitterMs !== null && { roundTripMs, jitterMs }),
-  }));
-  return { isTesting: isUnderTest(state, net.name), paths, faults: state.quality?.nets[net.name]?.faults ?? [] };
+  const table = buildPathTable(context, net);
+  const attachments = listAttachments(context, net);
+  return {
+    isTesting: isUnderTest(context.state, net.name),
+    paths: table.rows.filter((row) => !isToTarget(row)).map(describeRow),
+    targetPaths: table.rows.filter(isToTarget).map(describeRow),
+    faults: explainTable(context, net, table).map(({ fault }) => fault),
+    ...(Object.keys(attachments).length > 0 && { attachments }),
+  };
 }

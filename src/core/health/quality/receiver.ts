@@ -11,7 +11,7 @@ import { readMac } from '../../wire/mac.js';
 import { acceptedKeys } from '../keys.js';
 import type { NicState } from '../nic-state.js';
 import { isReplayed, markReceived } from '../replay.js';
-import { countDroppedInput, nicKey, type HealthContextWithoutActions } from '../state.js';
+import { countDroppedInput, NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
 import { loadLevels, loadOnPath } from './load.js';
 import { digestTag, limitsOf } from './matrix.js';
@@ -120,9 +120,14 @@ function storeRow(
   const quality = netQualityOf(state, net);
   if (findings.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };
   const paths: RemoteRow['paths'] = {};
+  const { at: before = NEVER, senders = {} } = quality.rows[of] ?? {};
+  const oldestListed = now - 2 * limitsOf(env, net).pace.outageMs;
   for (const { member, measured } of entries) {
     const from = state.nets[net]!.members[member]?.key;
-    if (from !== undefined) paths[from] = measured;
+    if (from === undefined) continue;
+    paths[from] = measured;
+    if (senders[from]?.total.sent !== measured.total.sent)
+      senders[from] = { total: measured.total, heardAfter: Math.max(before, oldestListed) };
   }
-  quality.rows[of] = { ...findings, at: now, paths };
+  quality.rows[of] = { ...findings, at: now, paths, senders };
 }

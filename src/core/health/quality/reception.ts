@@ -6,7 +6,7 @@
  * limit, or after two bursts. Each sample can add only a sixth of the limit, so a single burst is never enough.
  */
 import type { Ms } from '../../input.js';
-import type { LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
+import type { DelayLevel, LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
 import { emptyReplayWindow } from '../replay.js';
 import { NEVER } from '../state.js';
 import type { Pace } from './pace.js';
@@ -33,6 +33,8 @@ const ENDED_LOSS_CHANCE = 1e-4;
 const QUEUE_MS: Ms = 3;
 /** Without a configured limit, a path is slow if its round trips exceed the shortest by this much. */
 const SLOW_MARGIN_MS: Ms = 50;
+/** The number of samples for which every round trip must be that long. */
+const SLOW_SAMPLES = 20;
 /** The gain of the moving averages, as for the jitter in RFC 3550 section 6.4.1. */
 const GAIN = 1 / 16;
 
@@ -229,7 +231,19 @@ function afterEndedLoss(samples: readonly Sample[]): readonly Sample[] {
   return (1 - sumTallies(quiet).sent / all.sent) ** all.lost < ENDED_LOSS_CHANCE ? quiet : samples;
 }
 
-export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {
+/** Classifies a round trip that does not count as too long. */
+export function delayBelowLimit({ lastMs, leastMs }: { lastMs: Ms; leastMs: Ms }, limits: PathLimits): DelayLevel {
+  return lastMs > (leastMs + (limits.latencyMs ?? leastMs + SLOW_MARGIN_MS)) / 2 ? 'raised' : 'normal';
+}
+
+function delayLevel(latency: NonNullable<Reception['latency']>, at: Ms, limits: PathLimits): DelayLevel {
+  if (latency.slowSince === null) return delayBelowLimit(latency, limits);
+  return at - latency.slowSince >= SLOW_SAMPLES * limits.pace.sampleMs ? 'slow' : 'high';
+}
+
+export function measurePath(path: Reception, now: Ms, limits: PathLimits): PathMeasurement {
+  const { sampleMs, windowMs } = limits.pace;
+  const { latency } = path;
   const samples = path.samples.filter(({ at }) => now - at <= windowMs);
   const evidence = selectEvidence(path, samples);
   const isCongested = now - path.congestedAt < 2 * CLEAN_RUN.samples * sampleMs;
@@ -239,7 +253,8 @@ export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pa
     large: sumTallies(evidence.map(({ large }) => large)),
     total: { ...path.total },
     lossRatio: path.lossy?.ratio ?? lossRatio(sumTallies(samples)),
-    roundTripMs: path.latency?.meanMs ?? null,
-    jitterMs: path.latency?.jitterMs ?? null,
+    roundTripMs: latency?.meanMs ?? null,
+    jitterMs: latency?.jitterMs ?? null,
+    ...(latency && { latest: { delay: delayLevel(latency, path.at, limits), roundTripMs: latency.lastMs } }),
   };
 }

@@ -16,7 +16,7 @@ import { heartbeatPathKey } from '../path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
 import { loadLevels } from './load.js';
-import { digestTag, witnessTallies } from './matrix.js';
+import { digestTag, limitsOf, witnessTallies } from './matrix.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';
 import { measurePath } from './reception.js';
@@ -127,7 +127,7 @@ function reportIfDue(
   pair.reportedAt = now;
   const entries = net.members.flatMap(({ key }, member) => {
     const path = own.pairs[key]?.reception;
-    return path && now - path.at < 2 * pace.outageMs ? { member, measured: measurePath(path, now, pace) } : [];
+    return path && now - path.at < 2 * pace.outageMs ? { member, measured: measurePath(path, now, limitsOf(env, net.name)) } : [];
   });
   return {
     digest: digestTag(env.cluster),

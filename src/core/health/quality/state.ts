@@ -1,7 +1,7 @@
 /** Defines the state of the loss and latency measurements, as plain data. NICs are named like `alpha/eth0`. */
 import type { Hold } from '../../avoidance.js';
 import type { Ms } from '../../input.js';
-import type { LinkFaultStatus } from '../../link-status.js';
+import type { LinkFaultStatus, SwitchPort } from '../../link-status.js';
 import type { PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
 import type { ReplayWindow } from '../peer-state.js';
 
@@ -82,6 +82,8 @@ export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries'> {
   at: Ms;
   /** The measurements by sending NIC. */
   paths: Record<string, PathMeasurement>;
+  /** The latest counts of every NIC that the row has ever listed, and a time after which one of its probes arrived. */
+  senders?: Record<string, { total: Tally; heardAfter: Ms }>;
 }
 
 export interface NetQuality {
@@ -102,9 +104,14 @@ export interface NetQuality {
   judgedAt: Ms;
   /** The NIC of any node that was most recently left for its loss. */
   lastLeft: { nic: string; at: Ms } | null;
+  /** The places that are proven to lose frames, and the lossy paths that they leave unexplained. */
   faults: LinkFaultStatus[];
   /** The time since which some loss has been without a blamed NIC. */
   unexplainedSince: Ms | null;
+  /** The time since which there has been a fault for the alarm `path-degraded`. */
+  pathFaultSince?: Ms;
+  /** The switch port on which each NIC was last seen, by device. */
+  neighbors?: Record<string, Record<string, SwitchPort>>;
 }
 
 /** A network on which a node has no clean NIC, either now (`isLossy`) or because all of them are still held. */

@@ -1,6 +1,6 @@
 /** Tests the choice of a culprit on matrices in which a second fault disguises the first. */
 import { expect, test } from 'vitest';
-import { findBlame } from '../../../../src/core/health/quality/locate.js';
+import { findBlame } from '../../../../src/core/health/quality/blame.js';
 import type { LossMatrix, MeasuredPath } from '../../../../src/core/health/quality/matrix.js';
 
 const NICS = ['alpha/eth0', 'beta/eth0', 'alpha/eth1', 'beta/eth1'];

@@ -1,0 +1,91 @@
+/** Builds the table of paths: one row for each path between two NICs, or to a ping target, whose state is known. */
+import type { Ms } from '../../input.js';
+import type { PathQualityStatus, PathState } from '../../link-status.js';
+import type { PathMeasurement, Tally } from '../../wire/link-probe.js';
+import type { NetState } from '../nic-state.js';
+import { NEVER, type HealthContextWithoutActions } from '../state.js';
+import { measureTargetPaths } from '../target-quality.js';
+import { surveyDeliveries, type Deliveries, type Delivery } from './delivery.js';
+import { buildLossMatrix, limitsOf } from './matrix.js';
+import { paceOf } from './pace.js';
+import { delayBelowLimit } from './reception.js';
+import type { Reception } from './state.js';
+import { nodeOf, type Path } from './suspects.js';
+
+export interface PathRow extends Omit<PathMeasurement, 'state'>, Partial<Pick<Delivery, 'heardAt' | 'deadBy'>> {
+  from: string;
+  to: string;
+  state: PathState;
+  /** The shortest round trip, if this node measures the path itself. */
+  leastMs?: Ms;
+}
+
+export interface PathTable {
+  rows: PathRow[];
+  /** The poll frames show that more paths work than the probes measure. */
+  deliveries: Deliveries;
+}
+
+const NOTHING: Tally = { sent: 0, lost: 0 };
+
+export function buildPathTable(context: HealthContextWithoutActions, net: NetState): PathTable {
+  const { state } = context;
+  const deliveries = surveyDeliveries(context, net);
+  const dead = deliveries.paths.filter(({ deadBy }) => deadBy !== undefined);
+  const deadKeys = new Set(dead.map(({ from, to }) => `${from} ${to}`));
+  const measured = buildLossMatrix(context, net)
+    .paths.filter(({ from, to }) => !deadKeys.has(`${from} ${to}`))
+    .filter(({ from, to }) => !deliveries.absentNodes.includes(nodeOf(to)) && state.peers[nodeOf(from)]?.health !== 'left')
+    .map((path): PathRow => {
+      const leastMs = localReception(context, net, path)?.latency?.leastMs;
+      const isSlow = path.state === 'clean' && path.latest?.delay === 'slow';
+      return { ...path, state: isSlow ? 'slow' : path.state, ...(leastMs !== undefined && { leastMs }) };
+    });
+  return { rows: [...measured, ...dead.map((it) => deadRow(context, net, it)), ...targetRows(context, net)], deliveries };
+}
+
+function localReception({ env, state }: HealthContextWithoutActions, net: NetState, { from, to }: Path): Reception | null | undefined {
+  const [node, nic] = to.split('/');
+  return node === env.self.name ? state.quality?.nets[net.name]?.nics[nic!]?.pairs[from]?.reception : undefined;
+}
+
+function deadRow(context: HealthContextWithoutActions, net: NetState, path: Delivery): PathRow {
+  const remote = context.state.quality?.nets[net.name]?.rows[path.to]?.senders?.[path.from];
+  const { total = NOTHING } = localReception(context, net, path) ?? remote ?? {};
+  return { ...path, state: 'dead', ...NOTHING, large: NOTHING, total, lossRatio: 1, roundTripMs: null, jitterMs: null };
+}
+
+function targetRows(context: HealthContextWithoutActions, net: NetState): PathRow[] {
+  const { env, state } = context;
+  const nics = net.nics.map((name) => state.nics[name]!);
+  const limits = limitsOf(env, net.name);
+  // A target that has never answered may not exist, or may ignore this node.
+  const hasAnswered = (target: string): boolean => nics.some(({ targets }) => (targets[target]?.answeredAt ?? NEVER) > NEVER);
+  return nics.flatMap((nic) =>
+    measureTargetPaths(context, nic).flatMap(({ target, state: is, leastMs, ...measured }): PathRow[] => {
+      if (is === 'unknown' || !hasAnswered(target)) return [];
+      const heardAt = nic.targets[target]!.answeredAt;
+      const row: PathRow = { ...measured, from: nic.key, to: target, state: is, large: NOTHING, heardAt };
+      if (is === 'dead') row.deadBy = heardAt + 2 * paceOf(env.cluster).sampleMs;
+      if (leastMs !== null) row.leastMs = leastMs;
+      const latency = nic.targets[target]!.quality?.latency;
+      if (latency && is !== 'dead') {
+        const delay = is === 'slow' ? 'slow' : latency.slowSince !== null ? 'high' : delayBelowLimit(latency, limits);
+        row.latest = { delay, roundTripMs: latency.lastMs };
+      }
+      return [row];
+    }),
+  );
+}
+
+export function describeRow({ from, to, state, total, lossRatio, roundTripMs, jitterMs, latest }: PathRow): PathQualityStatus {
+  return {
+    from,
+    to,
+    state,
+    ...total,
+    lossRatio,
+    ...(roundTripMs !== null && jitterMs !== null && { roundTripMs, jitterMs }),
+    ...(latest && { lastRoundTripMs: latest.roundTripMs }),
+  };
+}

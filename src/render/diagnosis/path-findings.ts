@@ -1,0 +1,108 @@
+/** Adds the locator's explanation of dead paths to the findings about the nodes and interfaces that they make look faulty. */
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import type { LinkFaultStatus } from '../../core/link-status.js';
+import type { NodeStatus } from '../../core/status.js';
+import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';
+import { abbreviateList } from '../text/words.js';
+import { createFact } from './fact.js';
+import type { Finding, Topic } from './finding.js';
+
+type DeadPaths = LinkFaultStatus & { net: string };
+
+const nodeOf = (nic: string): string => nic.split('/')[0]!;
+
+/** Networks that share a standby report the same faults, which count for the first of them. */
+function deadPathFaults({ nets }: NodeStatus): DeadPaths[] {
+  const faults = new Map<string, DeadPaths>();
+  for (const { name, quality } of nets.toReversed())
+    for (const fault of quality?.faults ?? [])
+      if (fault.state === 'dead') faults.set(JSON.stringify(fault), { ...fault, net: name });
+  return [...faults.values()];
+}
+
+/** Returns the silent nodes whose own failure would explain the same paths. */
+function silentNodesOf(fault: LinkFaultStatus): string[] {
+  return [fault, ...(fault.alternatives ?? [])].flatMap((place) => (place.kind === 'node' ? place.nodes : []));
+}
+
+/** Returns the advice for a silent node if the locator knows more than that it is silent, and undefined otherwise. */
+export function adviseOnSilence(status: NodeStatus, node: string): string | undefined {
+  if (isKnownToRun(status, node) || status.halted.includes(node)) return undefined;
+  const faults = deadPathFaults(status).filter((fault) => silentNodesOf(fault).includes(node));
+  const named = faults.find((fault) => isOwnProblem(status, fault));
+  if (named) return placesToCheck(named);
+  const trunk = faults.find(({ kind }) => kind === 'trunk');
+  if (trunk)
+    return `${abbreviateList(silentNodesOf(trunk))} fell silent together. Check their power, and any switch or trunk that they share.`;
+  const ports = faults.flatMap(({ net }) =>
+    Object.entries(status.nets.find(({ name }) => name === net)!.quality!.attachments ?? {})
+      .filter(([nic]) => nodeOf(nic) === node)
+      .map(([nic, attachments]) => `${nic.split('/')[1]} (${attachments.map(formatAttachment).join('; ')})`),
+  );
+  if (ports.length === 0) return undefined;
+  const cables = `${ports.length === 1 ? 'cable' : 'cables'} of ${abbreviateList(ports)}`;
+  const alone = faults.flatMap(({ alternatives = [] }) => alternatives).find(({ kind }) => kind === 'switch');
+  const more = alone ? ` No other node answers on ${placeText(alone)}, so also check that switch and its trunk.` : '';
+  return `Check the power of ${node} and the ${cables}, and run \`systemctl status batond\` there.${more}`;
+}
+
+/**
+ * Returns whether the fault says more than the findings about nodes and NICs do. Silent nodes are no reason to speak of a part
+ * of the network unless the switches are known.
+ */
+function isOwnProblem(status: NodeStatus, fault: LinkFaultStatus): boolean {
+  const isNobodySilent = silentNodesOf(fault).length === 0;
+  if (fault.kind === 'trunk') return isNobodySilent || fault.switches !== undefined;
+  if (fault.kind !== 'interface') return fault.kind === 'switch';
+  const [node, nic] = fault.nic.split('/');
+  const known =
+    node === status.node
+      ? status.nics.find(({ name }) => name === nic)
+      : status.peers.find((peer) => peer.node === node)?.nicHealth?.[nic!];
+  return known?.health === 'up' && (isNobodySilent ? !fault.alternatives : fault.attachments !== undefined);
+}
+
+/** Returns a finding for each dead part of a network. The nodes and interfaces that it cuts off fold under it. */
+export function deadPathFindings(status: NodeStatus): Finding[] {
+  const isUnexplained = (name: string): boolean =>
+    status.peers.some(({ node, health }) => node === name && health === 'lost') &&
+    !isKnownToRun(status, name) &&
+    !status.halted.includes(name);
+  return deadPathFaults(status)
+    .filter((fault) => isOwnProblem(status, fault) && silentNodesOf(fault).every(isUnexplained))
+    .map((fault): Finding => {
+      const { net } = fault;
+      const place = placeText(fault).replace(/^./, (first) => first.toUpperCase());
+      return {
+        ...createFact(status.node, 'paths-dead', { net }, `On network ${net}, ${faultObservation(fault)}.`),
+        title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
+        action: placesToCheck(fault),
+        covers: consequencesOf(status, fault),
+      };
+    });
+}
+
+/** Frames under another key or configuration file are dropped, but they do arrive. */
+function isKnownToRun({ alarms }: NodeStatus, node: string): boolean {
+  return findPeerKeyOrConfigMismatchAlarm(alarms.filter(({ about }) => about.node === node)) !== undefined;
+}
+
+function consequencesOf(status: NodeStatus, fault: DeadPaths): Topic[] {
+  const nics = fault.kind === 'trunk' ? fault.sides.flat() : fault.kind === 'switch' ? fault.nics : [];
+  const states = [
+    { node: status.node, nics: status.nics.map((nic) => [nic.name, nic] as const) },
+    ...status.peers.map(({ node, nicHealth = {} }) => ({ node, nics: Object.entries(nicHealth) })),
+  ];
+  // A NIC that has lost its link has a fault of its own, unless its switch has failed.
+  const reasons = ['silent', 'deaf', 'mute', 'unreachable', ...(fault.kind === 'switch' ? ['carrier'] : [])];
+  const cutOff = states.filter(({ node, nics: own }) =>
+    own.every(([nic, { health, reason = '' }]) => health !== 'down' || (nics.includes(`${node}/${nic}`) && reasons.includes(reason))),
+  );
+  const isOnlyNet = status.alarms.every(({ what, about }) => what !== 'path-down' || about.net === fault.net);
+  return [
+    ...silentNodesOf(fault).map((node) => `node ${node}` as const),
+    ...cutOff.map(({ node }) => `nics ${node}` as const),
+    'impaired',
+    ...(isOnlyNet ? (['alarm path-down'] as const) : []),
+  ];
+}
