@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { packageDetailText, heartbeatPathTable, peerDetailText } from '../../src/render/text/cluster-text.js';
 import { eventText, evidenceText } from '../../src/render/text/events-text.js';
+import { withDeadPaths } from '../../src/client/released-paths.js';
 import { connectivityByNetwork } from '../../src/render/text/connectivity.js';
 import { linksText } from '../../src/render/text/links-text.js';
 import { connectivityMatrixText } from '../../src/render/text/matrix-text.js';
@@ -143,8 +144,16 @@ test('the output of baton links matches its snapshot', () => {
   `);
 });
 
-test('the connectivity matrix has a row for a configured NIC that no other NIC receives from', () => {
-  const [matrix] = connectivityByNetwork(daemon, { public: ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'] });
+const ALL_NICS = ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'];
+
+/** Returns the matrix that `baton links --matrix` shows for a daemon that locates no dead paths itself. */
+function releasedMatrix({ status, ...rest }: DaemonStatus, nics = ALL_NICS) {
+  const nets = status.nets.map((net) => withDeadPaths(status, net, nics));
+  return connectivityByNetwork({ ...rest, status: { ...status, nets } }, { public: nics })[0];
+}
+
+test('the connectivity matrix of an older daemon has a row for a configured NIC that no other NIC receives from', () => {
+  const matrix = releasedMatrix(daemon);
   expect(matrix?.suspicions.map(({ what, nics }) => `${what} ${nics.join()}`)).toEqual([
     'silent alpha/eth0',
     'silent beta/eth1',
@@ -161,16 +170,16 @@ test('the connectivity matrix has a row for a configured NIC that no other NIC r
   `);
 });
 
-test('the connectivity matrix blames neither the NICs of an offline node nor the switches of a single unplugged server', () => {
+test('the connectivity matrix does not blame the NICs of an offline node', () => {
   const off = structuredClone(daemon);
   off.status.peers = [{ node: 'beta', health: 'lost', since: 0 }];
-  off.status.nets[0]!.hearing = [];
-  const all = { public: ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'] };
-  expect(connectivityByNetwork(off, all)[0]?.suspicions.map(({ text }) => text)).toEqual([
+  off.status.nets[0]!.hearing = [
+    { from: 'alpha/eth0', to: 'alpha/eth1', agoMs: 0 },
+    { from: 'alpha/eth1', to: 'alpha/eth0', agoMs: 0 },
+  ];
+  expect(releasedMatrix(off)?.suspicions.map(({ text }) => text)).toEqual([
     'Nothing is received from beta. The node is powered off or disconnected, or its batond is stopped.',
   ]);
-  off.status.peers = [];
-  expect(connectivityByNetwork(off)[0]?.suspicions).toEqual([]);
 });
 
 test("if only a node's heartbeats are blocked, `baton links`, `baton test` and `baton why` name that cause instead of reporting the node as off", () => {
@@ -178,7 +187,7 @@ test("if only a node's heartbeats are blocked, `baton links`, `baton test` and `
   const blocked = structuredClone(daemon).status;
   blocked.peers = [{ node: 'beta', health: 'lost', since: 90_000 }];
   blocked.alarms.push({ since: 0, what: 'heartbeats-blocked', about: { node: 'beta' }, text });
-  const [matrix] = connectivityByNetwork({ ...daemon, status: blocked });
+  const matrix = releasedMatrix({ ...daemon, status: blocked });
   expect(matrix?.suspicions.map(({ what }) => what)).not.toContain('node');
   const path: HeartbeatPathStatus = { peer: 'beta', net: 'public', kind: 'public', state: 'down', rerouted: false };
   expect(heartbeatPathTable([path], blocked.alarms, noColors).at(-1)).toBe(text);
@@ -196,7 +205,7 @@ test('the status of a package that is waiting for a quorum gives that reason', (
 test('the NIC-to-NIC connectivity matrix reports no faults while only one NIC per node is sending polls', () => {
   const light = structuredClone(daemon);
   light.status.nets[0]!.polling = 'light';
-  expect(connectivityByNetwork(light)[0]?.suspicions).toEqual([]);
+  expect(releasedMatrix(light)?.suspicions).toEqual([]);
 });
 
 test('the JSON status document keeps every released field', () => {

@@ -4,9 +4,10 @@ import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
 import { networksDown } from '../alarm/service-state.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { NodeStatus } from '../../core/status.js';
+import { locationText } from '../text/fault-text.js';
 import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
-import { adviseOnSilence } from './path-findings.js';
+import { adviseOnSilence, lossFaultOf } from './path-findings.js';
 
 /** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
 export function isClusterWideAlarm(alarm: string): boolean {
@@ -32,7 +33,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         isOrdered: isLost && status.halted.includes(subject),
         severity,
         effect,
-        action: (isLost && adviseOnSilence(status, subject)) || action,
+        action: locatedAdvice(status, alarm) ?? action,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
         topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,
@@ -40,6 +41,13 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       });
     }
   return found;
+}
+
+/** Returns the advice for an alarm if the locator knows more than the alarm says. */
+function locatedAdvice(status: NodeStatus, { code, subject, action }: AlarmDescription): string | undefined {
+  if (code === 'node-lost') return adviseOnSilence(status, subject);
+  const fault = code === 'link-degraded' ? lossFaultOf(status, `${status.node}/${subject}`) : undefined;
+  return fault?.alternatives && `${locationText(fault)}. ${action}`;
 }
 
 /** Returns whether all networks of the node are down, in which case the silence of other nodes says nothing about them. */
@@ -81,6 +89,8 @@ function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: A
       return down.some((net) => !status.paths.some((it) => it.net === net && it.kind === 'private')) ? ownNics : [];
     case 'node-lost':
       return causesOfSilence(status, subject);
+    case 'link-degraded':
+      return lossFaultOf(status, `${status.node}/${subject}`)?.kind === 'switch' ? ['alarm path-degraded'] : [];
     case 'path-down':
       return causesOfPathFailure(status, peer, subject);
     case 'rerouted': {

@@ -6,10 +6,11 @@ import { networksDown } from '../alarm/service-state.js';
 import type { Attachment } from '../../core/link-status.js';
 import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
-import { formatAttachment } from '../text/fault-text.js';
+import { faultObservation, formatAttachment, placesToCheck } from '../text/fault-text.js';
 import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
+import { lossFaultOf } from './path-findings.js';
 import { verdictLabel } from '../../core/health/verdict.js';
 
 export interface KnownNic extends NicCondition {
@@ -99,7 +100,7 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const impaired = nics.filter(({ health, reason }) => health === 'up' && (reason === 'split' || reason === 'one-way'));
   return [
     ...failures,
-    ...lossy.map((it) => lossFinding(status.node, it)),
+    ...lossy.map((it) => lossFinding(status, it)),
     ...impaired.map((it) => impairmentFinding(status, it)),
     ...reports.flatMap(redundancyFindings),
   ];
@@ -118,14 +119,17 @@ function impairmentFinding(status: NodeStatus, known: KnownNic): Finding {
   };
 }
 
-function lossFinding(seenBy: string, { node, nic }: KnownNic): Finding {
+function lossFinding(status: NodeStatus, { node, nic }: KnownNic): Finding {
   const title = `Interface ${nic} on ${node} loses frames`;
-  const action = `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
+  const fault = lossFaultOf(status, `${node}/${nic}`);
+  const isLocated = fault?.kind === 'interface';
+  const action = isLocated ? placesToCheck(fault) : `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
   return {
-    ...createFact(seenBy, 'link-degraded', { node, nic }, `${title}.`),
+    ...createFact(status.node, 'link-degraded', { node, nic }, `${isLocated ? faultObservation(fault) : title}.`),
     title,
     action,
     topic: 'alarm link-degraded',
+    ...(fault?.kind === 'switch' && { causedBy: ['alarm path-degraded'] }),
   };
 }
 

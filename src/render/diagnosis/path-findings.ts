@@ -1,4 +1,4 @@
-/** Adds the locator's explanation of dead paths to the findings about the nodes and interfaces that they make look faulty. */
+/** Adds the locator's explanations to the findings about the nodes and interfaces that they make look faulty. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
@@ -18,6 +18,14 @@ function deadPathFaults({ nets }: NodeStatus): DeadPaths[] {
     for (const fault of quality?.faults ?? [])
       if (fault.state === 'dead') faults.set(JSON.stringify(fault), { ...fault, net: name });
   return [...faults.values()];
+}
+
+/** Returns the fault that explains why the NIC, named `node/nic`, is blamed for loss. */
+export function lossFaultOf({ nets }: NodeStatus, nic: string): LinkFaultStatus | undefined {
+  return nets
+    .flatMap(({ quality }) => quality?.faults ?? [])
+    .filter(({ state = 'lossy' }) => state === 'lossy')
+    .find((it) => (it.kind === 'interface' ? it.nic === nic : it.kind === 'switch' && it.nics.includes(nic)));
 }
 
 /** Returns the silent nodes whose own failure would explain the same paths. */

@@ -5,6 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
+import { withDeadPaths } from '../../client/released-paths.js';
+import { isReleasedVersion } from '../../client/released-status.js';
 import type { Cluster, Timing } from '../../config/cluster.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import type { Ms } from '../../core/input.js';
@@ -44,6 +46,14 @@ export async function measureConnectivity(
   // Repeat the request, so that all NICs are still sending poll frames while the status is read.
   await control.ask(request);
   const daemon = await control.status();
-  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster));
+  const known = nicsByNetwork(cluster);
+  const all = connectivityByNetwork(isReleasedVersion(daemon.version) ? withReleasedPaths(daemon, known) : daemon, known);
   return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
+}
+
+function withReleasedPaths(daemon: DaemonStatus, known: Record<string, string[]>): DaemonStatus {
+  const { status } = daemon;
+  const matrices = connectivityByNetwork(daemon, known);
+  const nets = status.nets.map((net) => withDeadPaths(status, net, matrices.find((it) => it.net === net.name)?.nics ?? []));
+  return { ...daemon, status: { ...status, nets } };
 }

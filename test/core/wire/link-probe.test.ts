@@ -45,7 +45,7 @@ const PROBE: LinkProbe = {
     witness: { echo: tally, probe: tally },
     entries: Array.from({ length: REPORT_ENTRIES_MAX }, (_, member) => ({
       member,
-      measured: { ...measured, roundTripMs: 0.25, jitterMs: null },
+      measured: { ...measured, roundTripMs: 0.25, jitterMs: null, latest: { delay: 'slow', roundTripMs: 80.5 } },
     })),
   },
 };
