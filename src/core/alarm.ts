@@ -32,7 +32,14 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
     detour: { nic: string; outcome: LossOutcome } | null;
     hasTargets: boolean;
   };
-  'path-slow': { net: string; fault: LinkFaultStatus; ends: string[]; lastMs: Ms; leastMs: Ms; limitMs: Ms | undefined };
+  'path-slow': {
+    net: string;
+    fault: LinkFaultStatus;
+    ends: string[];
+    lastMs: Ms;
+    leastMs: Ms;
+    limitMs: Ms | undefined;
+  };
   cabling: { net: string | undefined; finding: CablingFinding };
   'link-slow': {
     net: string;

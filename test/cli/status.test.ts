@@ -160,6 +160,7 @@ test('the connectivity matrix of an older daemon has a row for a configured NIC 
   ]);
   expect(connectivityMatrixText(matrix!, noColors).join('\n')).toMatchInlineSnapshot(`
     "network public, full polling
+    Loss
     sender ↓ receiver →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
     alpha/eth0                    -        lost       lost       lost
     alpha/eth1                 lost           -         ok       lost
@@ -173,12 +174,10 @@ test('the connectivity matrix of an older daemon has a row for a configured NIC 
 test('the connectivity matrix does not blame the NICs of an offline node', () => {
   const off = structuredClone(daemon);
   off.status.peers = [{ node: 'beta', health: 'lost', since: 0 }];
-  off.status.nets[0]!.hearing = [
-    { from: 'alpha/eth0', to: 'alpha/eth1', agoMs: 0 },
-    { from: 'alpha/eth1', to: 'alpha/eth0', agoMs: 0 },
-  ];
-  expect(releasedMatrix(off)?.suspicions.map(({ text }) => text)).toEqual([
-    'Nothing is received from beta. The node is powered off or disconnected, or its batond is stopped.',
+  off.status.nets[0]!.hearing = [];
+  expect(releasedMatrix(off)?.suspicions.map(({ what, nics }) => `${what} ${nics.join()}`)).toEqual([
+    'silent alpha/eth0',
+    'node beta/eth0,beta/eth1',
   ]);
 });
 

@@ -49,7 +49,9 @@ function samplesPerLink(
 /** The reason outlasts the fault while the NIC has to prove itself. It is undefined if nothing is measured. */
 function isBlamed({ node, nets }: NodeStatus, { name, reason }: NicStatus): boolean | undefined {
   if (!nets.some(({ quality }) => quality)) return undefined;
-  const faults = nets.flatMap(({ quality }) => quality?.faults ?? []).filter(({ state = 'lossy' }) => state === 'lossy');
+  const faults = nets
+    .flatMap(({ quality }) => quality?.faults ?? [])
+    .filter(({ state = 'lossy' }) => state === 'lossy');
   const isNamed = faults.some((fault) => fault.kind === 'interface' && fault.nic === `${node}/${name}`);
   return isNamed || ['lossy', 'small-frames'].includes(reason ?? '');
 }
@@ -58,7 +60,13 @@ function faultSamples(net: string, faults: readonly LinkFaultStatus[]): MetricSa
   const labels = faults.flatMap((fault) =>
     [fault, ...(fault.alternatives ?? [])]
       .filter(({ kind }) => kind !== 'path')
-      .map((place) => ({ net, state: fault.state ?? 'lossy', kind: place.kind, place: placeName(place), certain: String(!fault.alternatives) })),
+      .map((place) => ({
+        net,
+        state: fault.state ?? 'lossy',
+        kind: place.kind,
+        place: placeName(place),
+        certain: String(!fault.alternatives),
+      })),
   );
   // Two faults can share an alternative.
   return [...new Map(labels.map((it) => [JSON.stringify(it), it])).values()].map((it) => [it, 1]);

@@ -123,7 +123,9 @@ function lossFinding(status: NodeStatus, { node, nic }: KnownNic): Finding {
   const title = `Interface ${nic} on ${node} loses frames`;
   const fault = lossFaultOf(status, `${node}/${nic}`);
   const isLocated = fault?.kind === 'interface';
-  const action = isLocated ? placesToCheck(fault) : `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
+  const action = isLocated
+    ? placesToCheck(fault)
+    : `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
   return {
     ...createFact(status.node, 'link-degraded', { node, nic }, `${isLocated ? faultObservation(fault) : title}.`),
     title,

@@ -104,7 +104,10 @@ function consequencesOf(status: NodeStatus, fault: DeadPaths): Topic[] {
   // A NIC that has lost its link has a fault of its own, unless its switch has failed.
   const reasons = ['silent', 'deaf', 'mute', 'unreachable', ...(fault.kind === 'switch' ? ['carrier'] : [])];
   const cutOff = states.filter(({ node, nics: own }) =>
-    own.every(([nic, { health, reason = '' }]) => health !== 'down' || (nics.includes(`${node}/${nic}`) && reasons.includes(reason))),
+    own.every(
+      ([nic, { health, reason = '' }]) =>
+        health !== 'down' || (nics.includes(`${node}/${nic}`) && reasons.includes(reason)),
+    ),
   );
   const isOnlyNet = status.alarms.every(({ what, about }) => what !== 'path-down' || about.net === fault.net);
   return [

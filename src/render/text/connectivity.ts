@@ -65,7 +65,9 @@ export function linksByNic({ node, nics, peers }: NodeStatus): Record<string, Li
 }
 
 export function pathLookup({ quality }: MeasuredNetwork): (from: string, to: string) => PathQualityStatus | undefined {
-  const paths = new Map([...(quality?.paths ?? []), ...(quality?.targetPaths ?? [])].map((path) => [`${path.from} ${path.to}`, path]));
+  const paths = new Map(
+    [...(quality?.paths ?? []), ...(quality?.targetPaths ?? [])].map((path) => [`${path.from} ${path.to}`, path]),
+  );
   return (from, to) => paths.get(`${from} ${to}`);
 }
 

@@ -102,7 +102,10 @@ export function faultObservation(fault: LinkFaultStatus, links: Links = {}): str
 /** Lists all places that fit the evidence, as in "A, B or C". */
 function placeList(fault: LinkFaultStatus, links: Links): string {
   const places = [fault, ...(fault.alternatives ?? [])].map((place) => placeText(place, links));
-  const named = places.length > PLACES_NAMED ? [...places.slice(0, PLACES_NAMED - 1), `${places.length - PLACES_NAMED + 1} other places`] : places;
+  const named =
+    places.length > PLACES_NAMED
+      ? [...places.slice(0, PLACES_NAMED - 1), `${places.length - PLACES_NAMED + 1} other places`]
+      : places;
   return named.length === 1 ? named[0]! : `${named.slice(0, -1).join(', ')}, or ${named.at(-1)}`;
 }
 

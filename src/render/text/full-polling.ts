@@ -47,13 +47,18 @@ export async function measureConnectivity(
   await control.ask(request);
   const daemon = await control.status();
   const known = nicsByNetwork(cluster);
-  const all = connectivityByNetwork(isReleasedVersion(daemon.version) ? withReleasedPaths(daemon, known) : daemon, known);
+  const all = connectivityByNetwork(
+    isReleasedVersion(daemon.version) ? withReleasedPaths(daemon, known) : daemon,
+    known,
+  );
   return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
 }
 
 function withReleasedPaths(daemon: DaemonStatus, known: Record<string, string[]>): DaemonStatus {
   const { status } = daemon;
   const matrices = connectivityByNetwork(daemon, known);
-  const nets = status.nets.map((net) => withDeadPaths(status, net, matrices.find((it) => it.net === net.name)?.nics ?? []));
+  const nets = status.nets.map((net) =>
+    withDeadPaths(status, net, matrices.find((it) => it.net === net.name)?.nics ?? []),
+  );
   return { ...daemon, status: { ...status, nets } };
 }

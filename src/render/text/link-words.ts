@@ -23,7 +23,11 @@ export function formatSpeed({ speedMbps, duplex }: LinkDetails): string {
 }
 
 /** Formats a port with both its ID and its description, as in `Gi1/0/7 (rack 7)` or `ge-0/0/1 (ID 523)`. */
-export function formatPort({ port, portId = port, portDescription = port }: Pick<SwitchPort, 'port' | 'portId' | 'portDescription'>): string {
+export function formatPort({
+  port,
+  portId = port,
+  portDescription = port,
+}: Pick<SwitchPort, 'port' | 'portId' | 'portDescription'>): string {
   if (portId !== port) return `${port} (ID ${portId})`;
   return portDescription === port ? port : `${port} (${portDescription})`;
 }

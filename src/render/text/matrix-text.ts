@@ -47,7 +47,12 @@ export function lossText({ state, lossRatio }: PathQualityStatus, paint: Coloriz
 }
 
 /** Formats a table of senders and receivers. Columns that do not fit on a line continue in another table. */
-function grid(nics: readonly string[], receivers: readonly string[], cell: (from: string, to: string) => string, paint: Colorizer): string[] {
+function grid(
+  nics: readonly string[],
+  receivers: readonly string[],
+  cell: (from: string, to: string) => string,
+  paint: Colorizer,
+): string[] {
   const labelWidth = Math.max(...[CORNER, ...nics].map(visibleWidth));
   const blocks: { title: string; cells: string[] }[][] = [];
   let used = Infinity;

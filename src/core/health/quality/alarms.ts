@@ -52,13 +52,19 @@ function concernsPaths({ env }: HealthContextWithoutActions, fault: LinkFaultSta
 export function updatePathAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
   const isDelayed = ({ pairs }: NicQuality): boolean =>
     Object.values(pairs).some(({ reception }) => reception?.latency?.slowSince != null);
-  const isQuiet = quality.faults.length === 0 && !Object.values(quality.nics).some(isDelayed) && !hasTargetFault(context, net);
+  const isQuiet =
+    quality.faults.length === 0 && !Object.values(quality.nics).some(isDelayed) && !hasTargetFault(context, net);
   const faults = isQuiet ? [] : explainTable(context, net, buildPathTable(context, net));
   updateDegradedAlarm(context, net, quality, faults);
   updateSlowAlarm(context, net, faults);
 }
 
-function updateDegradedAlarm(context: HealthContext, net: NetState, quality: NetQuality, located: LocatedFault[]): void {
+function updateDegradedAlarm(
+  context: HealthContext,
+  net: NetState,
+  quality: NetQuality,
+  located: LocatedFault[],
+): void {
   const { env, state, now } = context;
   const key = `path-degraded ${net.name}`;
   const faults = located
@@ -78,7 +84,13 @@ function updateDegradedAlarm(context: HealthContext, net: NetState, quality: Net
   const detour =
     behind === undefined ? null : { nic: behind, outcome: findOutcome(context, net, state.nics[behind]!, quality) };
   const hasTargets = bridgedNetConfig(env, net.name).targets.length > 0;
-  raiseAlarm(context, key, 'path-degraded', { net: net.name, fault, others: faults.length - 1, detour, hasTargets }, fault);
+  raiseAlarm(
+    context,
+    key,
+    'path-degraded',
+    { net: net.name, fault, others: faults.length - 1, detour, hasTargets },
+    fault,
+  );
 }
 
 function updateSlowAlarm(context: HealthContext, net: NetState, faults: readonly LocatedFault[]): void {

@@ -50,7 +50,7 @@ interface Survey extends HealthContextWithoutActions {
   fullPolling: ConnectivityMatrix | null;
 }
 
-const NO_LINK: readonly (HealthReason | undefined)[] = ['carrier', 'admin', 'missing'];
+export const NO_LINK: readonly (HealthReason | undefined)[] = ['carrier', 'admin', 'missing'];
 /** A path is dead once it has lost every poll frame for this many samples. A shorter silence is a burst of loss. */
 const DEAD_SAMPLES = 4;
 /** A NIC has stopped polling if no frame of it is noticed for this many polls. */
@@ -65,10 +65,19 @@ export function recordMulticast({ env, now }: HealthContextWithoutActions, net: 
 
 export function surveyDeliveries(context: HealthContextWithoutActions, net: NetState): Deliveries {
   const { env, state, now } = context;
-  const isTested = net.polling === 'full' && now < (net.testedUntil ?? NEVER) && !bridgedNetConfig(env, net.name).routed;
+  const isTested =
+    net.polling === 'full' && now < (net.testedUntil ?? NEVER) && !bridgedNetConfig(env, net.name).routed;
   const frames = (): number => missedFramesThreshold(env, worstNetFrameLossRate(context, net));
   const fullPolling = isTested ? buildConnectivityMatrix(context, net, frames()) : null;
-  const survey: Survey = { env, state, now, net, downs: findDownNics(context, net), heartbeatsAt: findHeartbeatNics(context, net), fullPolling };
+  const survey: Survey = {
+    env,
+    state,
+    now,
+    net,
+    downs: findDownNics(context, net),
+    heartbeatsAt: findHeartbeatNics(context, net),
+    fullPolling,
+  };
   const absentNodes = Object.keys(state.peers).filter((node) => isAbsent(survey, node));
   const running = net.members.filter(({ node }) => state.peers[node]?.health !== 'left');
   const paths = running.flatMap((to) =>

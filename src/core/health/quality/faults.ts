@@ -52,10 +52,17 @@ function describeFault({ place, explains, alternatives }: Explanation, state: Fa
 }
 
 /** A path vouches for its parts only if it has delivered a frame since the latest fault began. */
-function explainDeadPaths(context: HealthContextWithoutActions, { rows, deliveries }: PathTable, layout: Layout): Explanation[] {
+function explainDeadPaths(
+  context: HealthContextWithoutActions,
+  { rows, deliveries }: PathTable,
+  layout: Layout,
+): Explanation[] {
   const { env, state, now } = context;
   const faulty = rows.filter((row) => row.state === 'dead');
-  const since = faulty.reduce((latest, { deadBy }) => Math.max(latest, deadBy!), now - 2 * paceOf(env.cluster).outageMs);
+  const since = faulty.reduce(
+    (latest, { deadBy }) => Math.max(latest, deadBy!),
+    now - 2 * paceOf(env.cluster).outageMs,
+  );
   const working = [...deliveries.paths, ...rows.filter(isToTarget)].filter(
     ({ heardAt, deadBy }) => deadBy === undefined && heardAt! > since,
   );
@@ -73,7 +80,8 @@ function explainSlowPaths({ rows }: PathTable, layout: Layout): Explanation[] {
   const isLong = ({ from, to }: Path): boolean => faulty.some((row) => row.from === to && row.to === from);
   const normal = rows.filter((row) => row.latest?.delay === 'normal' && !isLong(row));
   const working = normal.flatMap((row): Path[] => (isToTarget(row) ? [row] : [row, { from: row.to, to: row.from }]));
-  const hasLasted = ({ explains }: Explanation): boolean => (explains as PathRow[]).some(({ state }) => state === 'slow');
+  const hasLasted = ({ explains }: Explanation): boolean =>
+    (explains as PathRow[]).some(({ state }) => state === 'slow');
   return rows.some(({ state }) => state === 'slow') ? locateFaults({ faulty, working }, layout).filter(hasLasted) : [];
 }
 
@@ -82,7 +90,9 @@ function explainLossyPaths({ rows }: PathTable, layout: Layout, proven: readonly
   const lossy = rows.filter(({ state }) => state === 'lossy').sort((a, b) => b.lossRatio - a.lossRatio);
   if (lossy.length === 0) return [];
   const rate = mean(lossy.map(({ lossRatio }) => lossRatio));
-  const working = rows.filter(({ state, lossRatio }) => state !== 'lossy' && state !== 'congested' && lossRatio < rate / CLEAR_FACTOR);
+  const working = rows.filter(
+    ({ state, lossRatio }) => state !== 'lossy' && state !== 'congested' && lossRatio < rate / CLEAR_FACTOR,
+  );
   const between = rows.filter((row) => !isToTarget(row) && row.state !== 'dead');
   const isWidespread = (place: FaultPlace): boolean => {
     const crossing = between.filter((row) => crosses(place, row));

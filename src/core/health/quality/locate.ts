@@ -1,6 +1,15 @@
 /** The locator: it explains the faulty paths by the smallest set of places, and names the other places that fit as well. */
 import type { FaultPlace } from '../../link-status.js';
-import { isToTarget, listSuspects, nodeOf, suspectNodes, type Evidence, type Layout, type Path, type Suspect } from './suspects.js';
+import {
+  isToTarget,
+  listSuspects,
+  nodeOf,
+  suspectNodes,
+  type Evidence,
+  type Layout,
+  type Path,
+  type Suspect,
+} from './suspects.js';
 
 export interface Explanation extends Suspect {
   alternatives: FaultPlace[];
@@ -69,7 +78,10 @@ function coverGreedily(faulty: readonly Path[], suspects: readonly Suspect[], fi
     const explained = new Set(others.flatMap(({ explains }) => explains));
     if (suspect.explains.every((path) => explained.has(path))) cover = others;
   }
-  const rest = [...open].map((path): Suspect => ({ place: { kind: 'path', from: path.from, to: path.to }, explains: [path] }));
+  const rest = [...open].map((path): Suspect => ({
+    place: { kind: 'path', from: path.from, to: path.to },
+    explains: [path],
+  }));
   return [...cover, ...rest];
 }
 

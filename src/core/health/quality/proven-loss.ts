@@ -46,7 +46,9 @@ function lastingTrunk(faults: readonly LinkFaultStatus[], lossy: readonly Measur
   return sides && lossy.every(({ from, to }) => sides[0].includes(from) !== sides[0].includes(to)) ? sides : null;
 }
 
-export function describeLoss(paths: readonly Omit<MeasuredPath, 'state'>[]): Pick<LinkFaultStatus, 'lossRatio' | 'isOnlyLarge'> {
+export function describeLoss(
+  paths: readonly Omit<MeasuredPath, 'state'>[],
+): Pick<LinkFaultStatus, 'lossRatio' | 'isOnlyLarge'> {
   const overall = paths.reduce((sum, path) => sum + path.lossRatio, 0) / paths.length;
   if (!losesOnlyLarge(paths)) return { lossRatio: overall };
   const share = lossRatio(sumTallies(paths.map(({ large }) => large))) / lossRatio(sumTallies(paths));

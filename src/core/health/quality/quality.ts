@@ -119,7 +119,12 @@ export function retainConfiguredQuality(context: HealthContextWithoutActions): v
     retainEntries<unknown>(byNet, (net) => net in state.nets);
   for (const [name, net] of Object.entries(quality.nets)) {
     retainEntries(net.nics, (nic) => state.nics[nic]?.net === name);
-    for (const byNic of [net.rows, net.neighbors ?? {}, state.nets[name]!.multicasts ?? {}, ...Object.values(net.nics).map(({ pairs }) => pairs)])
+    for (const byNic of [
+      net.rows,
+      net.neighbors ?? {},
+      state.nets[name]!.multicasts ?? {},
+      ...Object.values(net.nics).map(({ pairs }) => pairs),
+    ])
       retainEntries<unknown>(byNic, (key) => state.netOf[key] === name);
   }
   discardUnsteadySamples(context);

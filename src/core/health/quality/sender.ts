@@ -127,7 +127,9 @@ function reportIfDue(
   pair.reportedAt = now;
   const entries = net.members.flatMap(({ key }, member) => {
     const path = own.pairs[key]?.reception;
-    return path && now - path.at < 2 * pace.outageMs ? { member, measured: measurePath(path, now, limitsOf(env, net.name)) } : [];
+    return path && now - path.at < 2 * pace.outageMs
+      ? { member, measured: measurePath(path, now, limitsOf(env, net.name)) }
+      : [];
   });
   return {
     digest: digestTag(env.cluster),

@@ -139,13 +139,16 @@ function withCommonOnset(paths: Path[], { silentSince = {} }: Evidence, { togeth
   const onsets = paths.map(({ from }) => silentSince[nodeOf(from)]);
   const latest = onsets.reduce<Ms>((most, at) => Math.max(most, at ?? -Infinity), -Infinity);
   if (latest === -Infinity) return paths;
-  return paths.filter((path, i) => (isToTarget(path) ? path.heardAt! - latest : latest - (onsets[i] ?? latest)) <= togetherMs);
+  return paths.filter(
+    (path, i) => (isToTarget(path) ? path.heardAt! - latest : latest - (onsets[i] ?? latest)) <= togetherMs,
+  );
 }
 
 /** Names a trunk by its sides, in an order that is the same on every node. */
 export function trunkPlace(layout: Layout, near: string[], far: string[], failsFrom?: 0 | 1): FaultPlace {
   const sides = [near.toSorted(), far.toSorted()] as [string[], string[]];
-  if (sides[1][0]! < sides[0][0]!) return trunkPlace(layout, far, near, failsFrom === undefined ? undefined : failsFrom ? 0 : 1);
+  if (sides[1][0]! < sides[0][0]!)
+    return trunkPlace(layout, far, near, failsFrom === undefined ? undefined : failsFrom ? 0 : 1);
   const switches = sides.map((nics) => unique(nics.flatMap((nic) => switchOf(layout, nic) ?? [])).sort());
   return {
     kind: 'trunk',
@@ -189,7 +192,8 @@ function suspectTrunks(evidence: Evidence, layout: Layout): Suspect[] {
 
 /** Returns the faulty paths from these NICs to the targets that none of them reaches, and that may thus be anywhere else. */
 function targetsBehind(evidence: Evidence, nics: readonly string[]): Path[] {
-  const isReached = (target: string): boolean => evidence.working.some(({ from, to }) => to === target && nics.includes(from));
+  const isReached = (target: string): boolean =>
+    evidence.working.some(({ from, to }) => to === target && nics.includes(from));
   return pluggedPaths(evidence).filter((path) => isToTarget(path) && nics.includes(path.from) && !isReached(path.to));
 }
 
@@ -201,7 +205,10 @@ function suspectSwitches(evidence: Evidence, layout: Layout): Suspect[] {
   const connected = new Set(working.map(switchesOf));
   // Any switch may lie between two others that have lost contact.
   const isTransit = (path: Path): boolean =>
-    names.has(path.from) && names.has(path.to) && names.get(path.from) !== names.get(path.to) && !connected.has(switchesOf(path));
+    names.has(path.from) &&
+    names.has(path.to) &&
+    names.get(path.from) !== names.get(path.to) &&
+    !connected.has(switchesOf(path));
   const plugged = new Set(pluggedPaths(evidence));
   return [...switches].flatMap(([name, nics]): Suspect[] => {
     const failsOut = !working.some(({ from }) => names.get(from) === name);
@@ -209,7 +216,9 @@ function suspectSwitches(evidence: Evidence, layout: Layout): Suspect[] {
     const touches = (path: Path): boolean =>
       !isToTarget(path) && ((failsOut && names.get(path.from) === name) || (failsIn && names.get(path.to) === name));
     const mayCross = (path: Path): boolean =>
-      isToTarget(path) ? names.get(path.from) === name || (failsOut && failsIn) : failsOut && failsIn && isTransit(path);
+      isToTarget(path)
+        ? names.get(path.from) === name || (failsOut && failsIn)
+        : failsOut && failsIn && isTransit(path);
     const isItsLink = ({ from, to }: Path): boolean =>
       [from, to].some((nic) => nics.includes(nic) && evidence.unplugged?.includes(nic));
     const isExplained = (path: Path): boolean =>

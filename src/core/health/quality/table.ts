@@ -35,16 +35,25 @@ export function buildPathTable(context: HealthContextWithoutActions, net: NetSta
   const deadKeys = new Set(dead.map(({ from, to }) => `${from} ${to}`));
   const measured = buildLossMatrix(context, net)
     .paths.filter(({ from, to }) => !deadKeys.has(`${from} ${to}`))
-    .filter(({ from, to }) => !deliveries.absentNodes.includes(nodeOf(to)) && state.peers[nodeOf(from)]?.health !== 'left')
+    .filter(
+      ({ from, to }) => !deliveries.absentNodes.includes(nodeOf(to)) && state.peers[nodeOf(from)]?.health !== 'left',
+    )
     .map((path): PathRow => {
       const leastMs = localReception(context, net, path)?.latency?.leastMs;
       const isSlow = path.state === 'clean' && path.latest?.delay === 'slow';
       return { ...path, state: isSlow ? 'slow' : path.state, ...(leastMs !== undefined && { leastMs }) };
     });
-  return { rows: [...measured, ...dead.map((it) => deadRow(context, net, it)), ...targetRows(context, net)], deliveries };
+  return {
+    rows: [...measured, ...dead.map((it) => deadRow(context, net, it)), ...targetRows(context, net)],
+    deliveries,
+  };
 }
 
-function localReception({ env, state }: HealthContextWithoutActions, net: NetState, { from, to }: Path): Reception | null | undefined {
+function localReception(
+  { env, state }: HealthContextWithoutActions,
+  net: NetState,
+  { from, to }: Path,
+): Reception | null | undefined {
   const [node, nic] = to.split('/');
   return node === env.self.name ? state.quality?.nets[net.name]?.nics[nic!]?.pairs[from]?.reception : undefined;
 }
@@ -60,7 +69,8 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
   const nics = net.nics.map((name) => state.nics[name]!);
   const limits = limitsOf(env, net.name);
   // A target that has never answered may not exist, or may ignore this node.
-  const hasAnswered = (target: string): boolean => nics.some(({ targets }) => (targets[target]?.answeredAt ?? NEVER) > NEVER);
+  const hasAnswered = (target: string): boolean =>
+    nics.some(({ targets }) => (targets[target]?.answeredAt ?? NEVER) > NEVER);
   return nics.flatMap((nic) =>
     measureTargetPaths(context, nic).flatMap(({ target, state: is, leastMs, ...measured }): PathRow[] => {
       if (is === 'unknown' || !hasAnswered(target)) return [];
@@ -78,7 +88,16 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
   );
 }
 
-export function describeRow({ from, to, state, total, lossRatio, roundTripMs, jitterMs, latest }: PathRow): PathQualityStatus {
+export function describeRow({
+  from,
+  to,
+  state,
+  total,
+  lossRatio,
+  roundTripMs,
+  jitterMs,
+  latest,
+}: PathRow): PathQualityStatus {
   return {
     from,
     to,

@@ -72,7 +72,8 @@ export const NETWORK_ALARMS = {
     meaning:
       'Frames are lost between interfaces, or a ping target is silent or loses requests, and no single interface is to blame. The alarm names the trunk, switch or target that explains the loss, and otherwise the worst path.',
     effect: 'Clients whose traffic takes that path have slow transfers.',
-    action: 'Check the cables and switch ports of the place that the alarm names. To see every path, run `baton links --matrix`.',
+    action:
+      'Check the cables and switch ports of the place that the alarm names. To see every path, run `baton links --matrix`.',
     page: 'docs/configuring/link-quality.md',
     isAboutQuality: true,
     text: describeLossyPath,
@@ -82,7 +83,8 @@ export const NETWORK_ALARMS = {
     news: ['A path on {net} is slow', 'No path on {net} is slow'],
     scope: 'several',
     per: ['net'],
-    meaning: 'Every round trip between two interfaces, or to a ping target, has been too long for 10 s. The alarm names the place that explains the delay, if there is one. baton moves nothing for this reason.',
+    meaning:
+      'Every round trip between two interfaces, or to a ping target, has been too long for 10 s. The alarm names the place that explains the delay, if there is one. baton moves nothing for this reason.',
     effect: 'Clients whose traffic takes that path see the same delay.',
     action:
       'Look for a saturated link or a changed route. If the delay is normal, raise `quality.latency` for the network.',

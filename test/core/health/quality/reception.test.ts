@@ -21,7 +21,9 @@ test.each<[string, number[], { sent: number; lost: number }]>([
   const path = newReception({} as LinkProbe, 0);
   const clean = { sent: 50, large: { sent: 25, lost: 0 }, timed: 0, queued: 0, hasBurst: false };
   path.samples = losses.map((lost, i) => ({ ...clean, at: i * PACE.sampleMs, lost }));
-  expect(measurePath(path, losses.length * PACE.sampleMs, { pace: PACE, lossRatio: 0.01, latencyMs: undefined })).toMatchObject(evidence);
+  expect(
+    measurePath(path, losses.length * PACE.sampleMs, { pace: PACE, lossRatio: 0.01, latencyMs: undefined }),
+  ).toMatchObject(evidence);
 });
 
 test.each([
