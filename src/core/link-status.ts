@@ -77,6 +77,12 @@ export interface LinkQualityStatus {
   attachments?: Record<string, Attachment[]>;
 }
 
+/** The part of the node status that holds the table of paths. */
+export interface PathTableStatus {
+  now: Ms;
+  nets: { name: string; quality?: Pick<LinkQualityStatus, 'paths' | 'targetPaths'> }[];
+}
+
 /** The switch port that a NIC is plugged into, from LLDP. The text is sanitized but untrusted. */
 export interface SwitchPort {
   /** The switch's system name or, if it sends none, its chassis ID. */

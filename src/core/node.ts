@@ -17,6 +17,7 @@ import type { Action } from './action.js';
 import type { ServiceFacts } from './service-fault.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
+import type { PathTableStatus } from './link-status.js';
 import * as health from './health/monitor.js';
 import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js';
 import type { Input, Ms, NicObservation } from './input.js';
@@ -319,6 +320,11 @@ export class Node {
       takeover.deadline(this.#env, this.state.takeover),
       change.deadline(this.state.change),
     );
+  }
+
+  /** Returns only the table of paths, whose cost does not grow with the packages as that of the status does. */
+  pathTable(now: Ms): PathTableStatus {
+    return health.pathTable(this.#env, this.state.health, now);
   }
 
   status(now: Ms): NodeStatus {

@@ -177,7 +177,7 @@ class Daemon {
       () => this.#engine.send({ ask: 'snapshot' }),
       this.#alarms.reporter('recording', {}),
     );
-    this.#linkHistory = new LinkHistoryLog(stateDir, async () => (await this.#engine.status(shadow)).status);
+    this.#linkHistory = new LinkHistoryLog(stateDir, () => this.#engine.pathTable());
     const context = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
     this.#services = new MainThreadServices({ ...context, keys: () => this.#keys, log: () => this.#log });
     this.#services.applyConfig(cluster);

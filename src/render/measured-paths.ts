@@ -1,6 +1,5 @@
 /** Reads the measured paths from the status, and follows their probe counters from one status to the next. */
-import type { PathQualityStatus } from '../core/link-status.js';
-import type { NodeStatus } from '../core/status.js';
+import type { PathQualityStatus, PathTableStatus } from '../core/link-status.js';
 
 export type MeasuredPath = PathQualityStatus & { net: string };
 
@@ -13,7 +12,7 @@ export const isTargetPath = ({ to }: { to: string }): boolean => !to.includes('/
  * Returns each row of the table of paths once, including those of the ping targets. Networks that share a standby report the
  * same paths, which count for the first of them.
  */
-export function measuredPaths({ nets }: Pick<NodeStatus, 'nets'>): MeasuredPath[] {
+export function measuredPaths({ nets }: Pick<PathTableStatus, 'nets'>): MeasuredPath[] {
   const paths = new Map<string, MeasuredPath>();
   for (const { name, quality } of nets)
     for (const path of [...(quality?.paths ?? []), ...(quality?.targetPaths ?? [])])

@@ -106,7 +106,7 @@ export {
   sendToPeer,
   type PeerView,
 } from './peer-messaging.js';
-export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
+export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /**
  * With up to this many networks, the next polling deadline is recomputed exactly from all of them. With more, an

@@ -3,6 +3,7 @@ import { failbackHeldUntil } from './verdict.js';
 import { heldNic, type Avoidance } from '../avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
+import type { PathTableStatus } from '../link-status.js';
 import type {
   Alarm,
   DecisionExplanation,
@@ -20,6 +21,7 @@ import { keysStatus } from './keys.js';
 import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './nic-index.js';
 import { linkQualityStatus } from './quality/quality.js';
+import { buildPathTable, describeTable } from './quality/table.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
@@ -57,6 +59,11 @@ export function status(env: NodeEnvironment, state: HealthState, now: Ms): Healt
     dropped: state.dropped,
     keys: keysStatus(state),
   };
+}
+
+export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms): PathTableStatus {
+  const nets = Object.values(state.nets);
+  return { now, nets: nets.map((net) => ({ name: net.name, quality: describeTable(buildPathTable({ env, state, now }, net)) })) };
 }
 
 /**

@@ -4,6 +4,7 @@ import type { Worker } from 'node:worker_threads';
 import type { AgentAction } from '../../../drivers/agent/agent-port.js';
 import type { ArbiterAction } from '../../../drivers/arbiter/arbiter-port.js';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { PathTableStatus } from '../../core/link-status.js';
 import type { ConfigFileAction } from '../../core/action.js';
 import type { DaemonStatus } from '../../client/document.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
@@ -80,6 +81,12 @@ export class EngineHandle {
     };
   }
 
+  async pathTable(): Promise<PathTableStatus> {
+    const answer = await this.#request((id) => ({ ask: 'path-table', id }));
+    if (answer.say !== 'path-table') throw new Error('batond is shutting down');
+    return answer.table;
+  }
+
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
     const answer = await this.#request((id) => ({ ask: 'operator', id, request }));
     return answer.say === 'operator' ? answer.answer : { ok: false, text: 'batond is shutting down' };
@@ -99,6 +106,7 @@ export class EngineHandle {
         for (const entry of message.entries) logEvent(entry);
         break;
       case 'status':
+      case 'path-table':
       case 'operator':
         this.beforeAnswer();
         this.#waiting.get(message.id)?.(message);

@@ -6,6 +6,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { WakeUpLatency } from '../../client/document.js';
 import type { KeyId } from '../../core/wire/crypto.js';
 import type { Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
+import type { PathTableStatus } from '../../core/link-status.js';
 import type { JournalEntry, NodeStatus } from '../../core/status.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
 import type { RunningConfig } from '../../core/revision.js';
@@ -51,6 +52,7 @@ export interface EngineSettings {
 
 export type MessageToEngine =
   | { ask: 'status'; id: number }
+  | { ask: 'path-table'; id: number }
   | { ask: 'operator'; id: number; request: OperatorRequest }
   /** The key file has changed. */
   | { ask: 'keys'; keys: ClusterKeysById; trouble?: string }
@@ -69,6 +71,7 @@ export type MessageToEngine =
 export type MessageFromEngine =
   | { say: 'ready' }
   | { say: 'status'; id: number; status: NodeStatus; lateness: WakeUpLatency; inputs: number }
+  | { say: 'path-table'; id: number; table: PathTableStatus }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'listeners'; package: string; news: PlannedMoveNotice }
   | { say: 'leased'; addresses: string[] }

@@ -195,6 +195,9 @@ class Engine {
         });
         break;
       }
+      case 'path-table':
+        this.#sendToMain({ say: 'path-table', id: message.id, table: this.#node.pathTable(this.#driver.now()) });
+        break;
       case 'operator':
         this.#handleInput({ kind: 'operator-asked', id: message.id, request: message.request });
         break;

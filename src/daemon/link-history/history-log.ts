@@ -8,10 +8,11 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
 import type { Ms } from '../../core/input.js';
+import type { PathTableStatus } from '../../core/link-status.js';
 import { Period, periodEnd } from './periods.js';
 import { queryHistory } from './query.js';
 import { decodeRecord, encodeRecord, timeOfRecord } from './record.js';
-import { PathSampler, SAMPLE_EACH_MS, type PathTable } from './sampler.js';
+import { PathSampler, SAMPLE_EACH_MS } from './sampler.js';
 import { Tier, TIERS, type RecordSource } from './tier.js';
 import { coarsen, importReleasedFiles } from './upkeep.js';
 
@@ -41,14 +42,14 @@ export class LinkHistoryLog {
   #isClosed = false;
 
   /** With `readTable`, the history takes its samples by itself. */
-  constructor(stateDir: string, readTable?: () => Promise<PathTable>) {
+  constructor(stateDir: string, readTable?: () => Promise<PathTableStatus>) {
     this.#stateDir = stateDir;
     this.#tiers = TIERS.map((settings) => new Tier(join(stateDir, HISTORY_FOLDER), settings));
     if (readTable !== undefined) this.#scheduleSample(readTable, 0);
   }
 
   /** Takes a sample at the wall-clock time `now`. The result resolves when any complete minute has been written. */
-  async add(table: PathTable, now: number): Promise<void> {
+  async add(table: PathTableStatus, now: number): Promise<void> {
     const last = this.#samples.at(-1)?.at(-1);
     const isMinuteOver = last !== undefined && periodEnd(timeOfRecord(last), MINUTE_MS) !== periodEnd(now, MINUTE_MS);
     if (isMinuteOver) this.#endMinute();
@@ -87,7 +88,7 @@ export class LinkHistoryLog {
     await this.#jobs;
   }
 
-  #scheduleSample(readTable: () => Promise<PathTable>, taken: number): void {
+  #scheduleSample(readTable: () => Promise<PathTableStatus>, taken: number): void {
     const sample = async (): Promise<void> => {
       const table = await readTable().catch(() => null);
       if (this.#isClosed) return;

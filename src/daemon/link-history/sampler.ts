@@ -1,7 +1,7 @@
 /** Turns successive tables of paths into samples of the link history. */
 import type { LinkHistoryPoint } from '../../client/link-history.js';
 import type { Ms } from '../../core/input.js';
-import type { NodeStatus } from '../../core/status.js';
+import type { PathTableStatus } from '../../core/link-status.js';
 import { measuredPaths, pathKey, ProbeCounters } from '../../render/measured-paths.js';
 import type { PathPoint } from './record.js';
 
@@ -11,18 +11,18 @@ const SAMPLE_SPAN_MAX_MS: Ms = 30_000;
 /** The first sample of a path cannot say for how long its state has been known. */
 const FIRST_SPAN_MS: Ms = 1000;
 
-export type PathTable = Pick<NodeStatus, 'now' | 'nets'>;
-
 export class PathSampler {
   readonly #counters = new ProbeCounters();
   /** The time of each path's previous sample, on the monotonic clock. */
   #sampledAt = new Map<string, Ms>();
 
   /** An unknown path has no row, and so no sample. Neither has a path on which no probe was due since its previous sample. */
-  sample(table: PathTable, at: number): PathPoint[] {
+  sample(table: PathTableStatus, at: number): PathPoint[] {
     const sampledAt = new Map<string, Ms>();
     const samples = this.#counters.update(measuredPaths(table)).flatMap((path) => {
-      const { from, to, added, roundTripMs, jitterMs = 0 } = path;
+      const { from, to, added, jitterMs = 0 } = path;
+      // The moving average would hide the spread. It is all that a node of version 0.4.0 reports.
+      const roundTripMs = path.lastRoundTripMs ?? path.roundTripMs;
       const key = pathKey(path);
       const previous = this.#sampledAt.get(key);
       const isDead = path.state === 'dead';

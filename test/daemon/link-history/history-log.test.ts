@@ -10,12 +10,10 @@ import {
   type LinkHistoryPoint,
   type LinkHistoryQuery,
 } from '../../../src/client/link-history.js';
-import type { PathQualityStatus } from '../../../src/core/link-status.js';
-import type { NetStatus } from '../../../src/core/status.js';
+import type { PathQualityStatus, PathTableStatus } from '../../../src/core/link-status.js';
 import { HISTORY_FOLDER, LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
 import { ANSWER_POINTS_MAX } from '../../../src/daemon/link-history/query.js';
 import { encodeRecord } from '../../../src/daemon/link-history/record.js';
-import type { PathTable } from '../../../src/daemon/link-history/sampler.js';
 import { Tier, TIER_BYTES_MAX, TIERS } from '../../../src/daemon/link-history/tier.js';
 import { cleanPaths } from '../../render/text/lossy-status.js';
 import { storeFullHistory } from './stored-history.js';
@@ -41,12 +39,12 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-function tableWith(row: Row): PathTable {
+function tableWith(row: Row): PathTableStatus {
   const quality = {
     paths: row === UNKNOWN ? [] : [{ ...cleanPaths(Object.values(PATH))[0]!, sent: (probes += 3), ...row }],
   };
   // Two networks share a standby, and so report the same paths.
-  return { now: now - START, nets: [{ quality }, { quality }] as NetStatus[] };
+  return { now: now - START, nets: ['a', 'b'].map((name) => ({ name, quality })) };
 }
 
 async function sample(rows: readonly Row[]): Promise<void> {
@@ -113,7 +111,7 @@ describe('the samples', () => {
   });
 
   test('give the spread of the round-trip time', async () => {
-    await sample([...minutes(1), ...[9, 1, 2, 3, 4, 80, 5, 6, 7, 8, 10, 11].map((roundTripMs) => ({ roundTripMs }))]);
+    await sample([...minutes(1), ...[9, 1, 2, 3, 4, 80, 5, 6, 7, 8, 10, 11].map((ms) => ({ lastRoundTripMs: ms }))]);
     expect((await pointsOf())[1]!.spreadMs).toEqual([1, 3, 6, 9, 80]);
   });
 });

@@ -27,8 +27,7 @@ import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
 import { sendProbeRound } from './sender.js';
 import type { NetQuality, Reception } from './state.js';
-import { buildPathTable, describeRow } from './table.js';
-import { isToTarget } from './suspects.js';
+import { buildPathTable, describeTable } from './table.js';
 import { isUnderTest } from './witness.js';
 
 /** A test goes on while any path has a score above this, which one lost probe alone does not reach. */
@@ -135,8 +134,7 @@ export function linkQualityStatus(context: HealthContextWithoutActions, net: Net
   const attachments = listAttachments(context, net);
   return {
     isTesting: isUnderTest(context.state, net.name),
-    paths: table.rows.filter((row) => !isToTarget(row)).map(describeRow),
-    targetPaths: table.rows.filter(isToTarget).map(describeRow),
+    ...describeTable(table),
     faults: explainTable(context, net, table).map(({ fault }) => fault),
     ...(Object.keys(attachments).length > 0 && { attachments }),
   };

@@ -10,7 +10,7 @@ import { buildLossMatrix, limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
 import { delayBelowLimit } from './reception.js';
 import type { Reception } from './state.js';
-import { nodeOf, type Path } from './suspects.js';
+import { isToTarget, nodeOf, type Path } from './suspects.js';
 
 export interface PathRow extends Omit<PathMeasurement, 'state'>, Partial<Pick<Delivery, 'heardAt' | 'deadBy'>> {
   from: string;
@@ -88,7 +88,14 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
   );
 }
 
-export function describeRow({
+export function describeTable({ rows }: PathTable): { paths: PathQualityStatus[]; targetPaths: PathQualityStatus[] } {
+  return {
+    paths: rows.filter((row) => !isToTarget(row)).map(describeRow),
+    targetPaths: rows.filter(isToTarget).map(describeRow),
+  };
+}
+
+function describeRow({
   from,
   to,
   state,
