@@ -172,6 +172,13 @@ groups:
         annotations:
           summary: 'Frames are lost on {{ $value }} of the paths of the network {{ $labels.net }}'
           description: 'No single interface is at fault. Run baton links --matrix to see the paths, and check the trunks between the switches.'
+      - alert: BatonNetworkPartDead
+        expr: max by (job, cluster, net, kind, place) (baton_link_fault_info{state="dead",kind=~"trunk|switch|target",certain="true"})
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The {{ $labels.kind }} {{ $labels.place }} of the network {{ $labels.net }} passes no frames'
+          description: 'Run baton links --matrix to see the paths that it affects.'
       - alert: BatonPathDown
         expr: baton_path_up == 0 and on (job, cluster, node, peer) baton_peer_health{health="alive"} == 1
         for: 2m

@@ -647,7 +647,7 @@ notify:
   - { exec: [/usr/local/sbin/page-somebody], user: nobody }
 
 # switches: The interfaces that are connected to each network switch, written as `NODE.INTERFACE`. `baton audit`,
-#   `baton what-if` and `baton links --matrix` use this information. Default: baton infers the switches from which
+#   `baton what-if` and the location of faults use this information. Default: baton infers the switches from which
 #   interfaces can reach each other.
 switches:
   left: [alpha.eth0, beta.eth0]

@@ -46,7 +46,7 @@ function historySpanMs(since: string): number {
 
 export default class Links extends BatonCommand {
   static override summary = "Show details of this node's interfaces and heartbeat paths";
-  static override description = `Each interface is shown with its speed, error counters and switch port, and with the loss, round-trip time and jitter of its paths. With --matrix, every interface in the cluster briefly sends poll frames, and the command shows the loss and round-trip time between all interfaces. If frames are lost, it names the likely cause (an interface, one direction of a link, a switch or a trunk) and exits with code ${EXIT.degraded}.`;
+  static override description = `Each interface is shown with its speed, error counters and switch port, and with the loss, round-trip time and jitter of its paths. With --matrix, every interface in the cluster briefly sends poll frames, and the command shows the loss and round-trip time between all interfaces. If a path is dead, lossy or slow, it names the likely cause (an interface, one direction of a link, a switch, a trunk or a ping target) and exits with code ${EXIT.degraded}.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --matrix',

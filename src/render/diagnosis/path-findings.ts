@@ -1,5 +1,6 @@
 /** Adds the locator's explanations to the findings about the nodes and interfaces that they make look faulty. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import { crosses, nodeOf } from '../../core/health/quality/suspects.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';
@@ -8,8 +9,6 @@ import { createFact } from './fact.js';
 import type { Finding, Topic } from './finding.js';
 
 type DeadPaths = LinkFaultStatus & { net: string };
-
-const nodeOf = (nic: string): string => nic.split('/')[0]!;
 
 /** Networks that share a standby report the same faults, which count for the first of them. */
 function deadPathFaults({ nets }: NodeStatus): DeadPaths[] {
@@ -41,7 +40,7 @@ export function adviseOnSilence(status: NodeStatus, node: string): string | unde
   if (named) return placesToCheck(named);
   const trunk = faults.find(({ kind }) => kind === 'trunk');
   if (trunk)
-    return `${abbreviateList(silentNodesOf(trunk))} fell silent together. Check their power, and any switch or trunk that they share.`;
+    return `${abbreviateList(silentNodesOf(trunk))} fell silent together. Check any switch or trunk that they share and their power, and run \`systemctl status batond\` there.`;
   const ports = faults.flatMap(({ net }) =>
     Object.entries(status.nets.find(({ name }) => name === net)!.quality!.attachments ?? {})
       .filter(([nic]) => nodeOf(nic) === node)
@@ -63,10 +62,10 @@ function isOwnProblem(status: NodeStatus, fault: LinkFaultStatus): boolean {
   if (fault.kind === 'trunk') return isNobodySilent || fault.switches !== undefined;
   if (fault.kind !== 'interface') return fault.kind === 'switch';
   const [node, nic] = fault.nic.split('/');
-  const known =
-    node === status.node
-      ? status.nics.find(({ name }) => name === nic)
-      : status.peers.find((peer) => peer.node === node)?.nicHealth?.[nic!];
+  const peer = status.peers.find((it) => it.node === node);
+  // The last report of an offline node is out of date.
+  const reported = peer?.health === 'alive' ? peer.nicHealth?.[nic!] : { health: 'up' };
+  const known = peer ? reported : status.nics.find(({ name }) => name === nic);
   return known?.health === 'up' && (isNobodySilent ? !fault.alternatives : fault.attachments !== undefined);
 }
 
@@ -95,6 +94,13 @@ function isKnownToRun({ alarms }: NodeStatus, node: string): boolean {
   return findPeerKeyOrConfigMismatchAlarm(alarms.filter(({ about }) => about.node === node)) !== undefined;
 }
 
+/** Returns the nodes that are heard, but that receive nothing from this node because of the fault. */
+function unreachedNodes({ node: self, nets }: NodeStatus, fault: DeadPaths): string[] {
+  const paths = nets.find(({ name }) => name === fault.net)!.quality!.paths;
+  const unreached = paths.filter((path) => path.state === 'dead' && nodeOf(path.from) === self && crosses(fault, path));
+  return [...new Set(unreached.map(({ to }) => nodeOf(to)))].filter((node) => node !== self);
+}
+
 function consequencesOf(status: NodeStatus, fault: DeadPaths): Topic[] {
   const nics = fault.kind === 'trunk' ? fault.sides.flat() : fault.kind === 'switch' ? fault.nics : [];
   const states = [
@@ -110,10 +116,14 @@ function consequencesOf(status: NodeStatus, fault: DeadPaths): Topic[] {
     ),
   );
   const isOnlyNet = status.alarms.every(({ what, about }) => what !== 'path-down' || about.net === fault.net);
+  // If only the way to a node is dead, its heartbeats end with its ARP entry, which looks like the work of a firewall.
+  const unreached = unreachedNodes(status, fault);
+  const isNoFirewall = status.alarms.every(({ what, about }) => what !== 'heartbeats-blocked' || unreached.includes(about.node!));
   return [
-    ...silentNodesOf(fault).map((node) => `node ${node}` as const),
+    ...[...silentNodesOf(fault), ...unreached].map((node) => `node ${node}` as const),
     ...cutOff.map(({ node }) => `nics ${node}` as const),
     'impaired',
+    ...(isNoFirewall ? (['alarm heartbeats-blocked'] as const) : []),
     ...(isOnlyNet ? (['alarm path-down'] as const) : []),
   ];
 }

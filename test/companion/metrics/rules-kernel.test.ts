@@ -28,6 +28,9 @@ const SWITCH_PORT = { 'baton_nic_switch_info{@,net="public",nic="eth0",switch="s
 const lossy = (sender: string, receiver: string): Series => ({
   [`baton_link_state{${OTHER},net="public",sender="${sender}",receiver="${receiver}",state="lossy"}`]: ON,
 });
+const deadPart = (kind: string, certain: boolean): Series => ({
+  [`baton_link_fault_info{@,net="public",state="dead",kind="${kind}",place="a",certain="${certain}"}`]: ON,
+});
 const moves = (cause: string): Series => ({
   [`baton_package_moves_total{@,package="web",cause="${cause}"}`]: '0x14 1x5',
 });
@@ -136,6 +139,7 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
       { ...lossy('beta/eth0', 'alpha/eth0'), [BLAMED]: ON },
     ],
   ],
+  ['BatonNetworkPartDead', [deadPart('switch', true)], [deadPart('switch', false), deadPart('node', true)]],
   ['BatonPathDown', [{ [PATH]: OFF, [ALIVE]: ON }], [{ [PATH]: OFF, [ALIVE]: OFF }]],
 ];
 

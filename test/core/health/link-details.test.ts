@@ -162,3 +162,15 @@ it('long reports of several NICs all reach the peer', () => {
     eth1: { neighbor: long },
   });
 });
+
+it('a switch port is remembered when LLDP falls silent, until LLDP hears several switches', () => {
+  const attachmentsAfter = (device: Partial<DeviceReading>) => {
+    read(device);
+    wire.run(4000);
+    const { nets } = wire.peers['beta']!.status();
+    return nets.flatMap(({ quality }) => quality?.attachments?.['alpha/eth1'] ?? []);
+  };
+  expect(attachmentsAfter({ neighbor })).toEqual([{ switch: 'sw-a', port: 'Gi1/0/7' }]);
+  expect(attachmentsAfter({})).toEqual([{ switch: 'sw-a', port: 'Gi1/0/7' }]);
+  expect(attachmentsAfter({ neighbors: [neighbor, { switch: 'sw-b', port: '1', chassisId: 'b' }] })).toEqual([]);
+});

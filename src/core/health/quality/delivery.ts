@@ -2,6 +2,8 @@
  * Determines whether each path delivers anything at all, from the poll frames and the probes. Silence counts only while the
  * sender is known to owe frames, and only if the receiver's own record is at hand. Every other path is unknown.
  */
+import type { Cluster } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../computed-once.js';
 import type { Ms } from '../../input.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
@@ -87,20 +89,22 @@ export function surveyDeliveries(context: HealthContextWithoutActions, net: NetS
   return { paths, unplugged, absentNodes };
 }
 
+/** The position of each NIC in its node's heartbeats. */
+const reportIndexes = memoizeByObject(
+  ({ nodes }: Cluster) => new Map(nodes.flatMap((node) => configuredNicNames(node).map((nic, i): [string, number] => [`${node.name}/${nic}`, i]))),
+);
+
 function findDownNics({ env, state }: HealthContextWithoutActions, net: NetState): Survey['downs'] {
   const downs: Survey['downs'] = new Map();
   for (const name of net.nics) {
     const { key, verdict } = state.nics[name]!;
     if (verdict.health === 'down') downs.set(key, verdict.reason);
   }
-  for (const node of env.cluster.nodes) {
-    const peer = state.peers[node.name];
-    if (peer?.health !== 'alive') continue;
-    for (const [i, packed] of peer.nics.entries())
-      if (packed >= 0 && unpackNicHealth(packed) === 'down') {
-        const key = `${node.name}/${configuredNicNames(node)[i]}`;
-        if (state.netOf[key] === net.name) downs.set(key, unpackNicHealthReason(packed));
-      }
+  const indexes = reportIndexes(env.cluster);
+  for (const { node, key } of net.members) {
+    const peer = state.peers[node];
+    const packed = peer?.health === 'alive' ? (peer.nics[indexes.get(key)!] ?? -1) : -1;
+    if (packed >= 0 && unpackNicHealth(packed) === 'down') downs.set(key, unpackNicHealthReason(packed));
   }
   return downs;
 }
@@ -214,6 +218,10 @@ function areProbesMissing(survey: Survey, from: Member, to: Member, arrivals: Ar
   const { pollAt, probeAt, probesKnownAt } = arrivals;
   if (probeAt === NEVER || probesKnownAt - Math.max(pollAt, probeAt, listeningSince(survey, from, to)) < 2 * outageMs)
     return false;
-  // Nodes that are offline to each other send no probes.
-  return !hasJustResumed(survey, idleMs) && [from, to].every(({ node }) => state.peers[node]?.health !== 'lost');
+  // A node sends no probes to one that is offline in its view.
+  const isInContact = ({ node }: Member): boolean => {
+    const paths = state.peers[node]?.paths ?? [];
+    return paths.length === 0 || paths.some((key) => state.paths[key]!.state === 'up');
+  };
+  return !hasJustResumed(survey, idleMs) && isInContact(from) && isInContact(to);
 }

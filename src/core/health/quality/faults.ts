@@ -8,7 +8,7 @@ import { CLEAR_FACTOR } from './blame.js';
 import { locateFaults, type Explanation } from './locate.js';
 import { paceOf } from './pace.js';
 import { describeLoss } from './proven-loss.js';
-import { isToTarget, trunkPlace, type Layout, type Path, type Suspect } from './suspects.js';
+import { crosses, isToTarget, trunkPlace, type Layout, type Path, type Suspect } from './suspects.js';
 import type { PathRow, PathTable } from './table.js';
 
 export interface LocatedFault {
@@ -113,15 +113,6 @@ function explainLossyPaths({ rows }: PathTable, layout: Layout, proven: readonly
     ...findings,
     ...suspects.filter((it) => it.place.kind === 'target' || hasProof(it)),
   ]);
-}
-
-function crosses(place: FaultPlace, { from, to }: Path): boolean {
-  if (place.kind === 'interface')
-    return (from === place.nic && place.direction !== 'receives') || (to === place.nic && place.direction !== 'sends');
-  if (place.kind === 'switch') return place.nics.includes(from) || place.nics.includes(to);
-  if (place.kind !== 'trunk') return false;
-  const leaves = (side: 0 | 1): boolean => place.sides[side].includes(from) && place.sides[1 - side]!.includes(to);
-  return place.failsFrom === undefined ? leaves(0) || leaves(1) : leaves(place.failsFrom);
 }
 
 function provenSuspect(fault: LinkFaultStatus, lossy: readonly PathRow[], layout: Layout): Suspect | null {

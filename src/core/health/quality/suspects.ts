@@ -40,6 +40,16 @@ export const isToTarget = ({ to }: Path): boolean => !to.includes('/');
 const keyOf = ({ from, to }: Path): string => `${from} ${to}`;
 const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
 
+/** Returns whether the path certainly passes through the NIC, switch or trunk, in a direction that is faulty. */
+export function crosses(place: FaultPlace, { from, to }: Path): boolean {
+  if (place.kind === 'interface')
+    return (from === place.nic && place.direction !== 'receives') || (to === place.nic && place.direction !== 'sends');
+  if (place.kind === 'switch') return place.nics.includes(from) || place.nics.includes(to);
+  if (place.kind !== 'trunk') return false;
+  const leaves = (side: 0 | 1): boolean => place.sides[side].includes(from) && place.sides[1 - side]!.includes(to);
+  return place.failsFrom === undefined ? leaves(0) || leaves(1) : leaves(place.failsFrom);
+}
+
 /** A bond whose ports are on several switches depends on none of them. */
 function switchOf({ attachments }: Layout, nic: string): string | undefined {
   const names = unique((attachments[nic] ?? []).map((it) => it.switch));

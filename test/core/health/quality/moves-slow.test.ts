@@ -168,7 +168,7 @@ describe('with a standby interface', () => {
     await inject('loss 20% left-right');
     await wait(25);
     expect(moves().sort()).toEqual(expected);
-    expect(await alarm()).toContain('the link between two switches');
+    expect(await alarm()).toContain('The fault is in the trunk between');
   });
 
   test('reportOnly raises the alarm and moves nothing', async () => {
