@@ -170,7 +170,7 @@ it('a switch port is remembered when LLDP falls silent, until LLDP hears several
     const { nets } = wire.peers['beta']!.status();
     return nets.flatMap(({ quality }) => quality?.attachments?.['alpha/eth1'] ?? []);
   };
-  expect(attachmentsAfter({ neighbor })).toEqual([{ switch: 'sw-a', port: 'Gi1/0/7' }]);
+  expect(attachmentsAfter({ neighbors: [neighbor] })).toEqual([{ switch: 'sw-a', port: 'Gi1/0/7' }]);
   expect(attachmentsAfter({})).toEqual([{ switch: 'sw-a', port: 'Gi1/0/7' }]);
   expect(attachmentsAfter({ neighbors: [neighbor, { switch: 'sw-b', port: '1', chassisId: 'b' }] })).toEqual([]);
 });

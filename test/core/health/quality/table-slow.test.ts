@@ -42,7 +42,7 @@ test('a cut trunk is one problem, and the paths behind it are unknown', async ()
     ['h4/eth0', 'lost', 'lost', '.', '-', '.'],
   ]);
   const metric = LINK_METRICS.find(({ name }) => name === 'baton_link_fault_info')!;
-  expect(metric.samples(asDaemon(cut)).map(([labels]) => Object.values(labels).join(' '))).toEqual([
+  expect(metric.samples(asDaemon(cut), undefined as never).map(([labels]) => Object.values(labels).join(' '))).toEqual([
     'public dead trunk a - b false',
     'public dead switch b false',
     'public dead node h3,h4 false',
