@@ -118,7 +118,9 @@ function consequencesOf(status: NodeStatus, fault: DeadPaths): Topic[] {
   const isOnlyNet = status.alarms.every(({ what, about }) => what !== 'path-down' || about.net === fault.net);
   // If only the way to a node is dead, its heartbeats end with its ARP entry, which looks like the work of a firewall.
   const unreached = unreachedNodes(status, fault);
-  const isNoFirewall = status.alarms.every(({ what, about }) => what !== 'heartbeats-blocked' || unreached.includes(about.node!));
+  const isNoFirewall = status.alarms.every(
+    ({ what, about }) => what !== 'heartbeats-blocked' || unreached.includes(about.node!),
+  );
   return [
     ...[...silentNodesOf(fault), ...unreached].map((node) => `node ${node}` as const),
     ...cutOff.map(({ node }) => `nics ${node}` as const),

@@ -91,7 +91,10 @@ export function surveyDeliveries(context: HealthContextWithoutActions, net: NetS
 
 /** The position of each NIC in its node's heartbeats. */
 const reportIndexes = memoizeByObject(
-  ({ nodes }: Cluster) => new Map(nodes.flatMap((node) => configuredNicNames(node).map((nic, i): [string, number] => [`${node.name}/${nic}`, i]))),
+  ({ nodes }: Cluster) =>
+    new Map(
+      nodes.flatMap((node) => configuredNicNames(node).map((nic, i): [string, number] => [`${node.name}/${nic}`, i])),
+    ),
 );
 
 function findDownNics({ env, state }: HealthContextWithoutActions, net: NetState): Survey['downs'] {

@@ -13,7 +13,10 @@ const ROUTER = '10.77.0.254';
 type Fails = (path: Path) => boolean;
 
 const switchOf = (nic: string): string => nic.at(-1)!;
-const at = (part: string): Fails => ({ from, to }) => from.includes(part) || to.includes(part);
+const at =
+  (part: string): Fails =>
+  ({ from, to }) =>
+    from.includes(part) || to.includes(part);
 const across: Fails = ({ from, to }) => (switchOf(from) === 'a') !== (switchOf(to) === 'a');
 
 function table(nics: string[], fails: Fails, isKnown: Fails = () => true): Evidence {
@@ -26,7 +29,9 @@ function nameOf(place: FaultPlace): string {
     case 'interface':
       return `${place.nic} ${place.direction}`;
     case 'trunk':
-      return place.sides.map((nics) => [...new Set(nics.map(switchOf))].join('')).join(['>', '<', '-'][place.failsFrom ?? 2]);
+      return place.sides
+        .map((nics) => [...new Set(nics.map(switchOf))].join(''))
+        .join(['>', '<', '-'][place.failsFrom ?? 2]);
     case 'switch':
       return `switch ${place.switch}`;
     case 'node':
@@ -48,13 +53,25 @@ function locate(nics: string[], evidence: Evidence, isWiringKnown = true): strin
 /** Returns what h1 knows when these nodes have fallen silent at these times. */
 function silence(silentSince: Record<string, number>): Evidence {
   const isSilent = (nic: string): boolean => nodeOf(nic) in silentSince;
-  return { ...table(CHAIN, ({ from }) => isSilent(from), ({ to }) => !isSilent(to)), silentSince };
+  return {
+    ...table(
+      CHAIN,
+      ({ from }) => isSilent(from),
+      ({ to }) => !isSilent(to),
+    ),
+    silentSince,
+  };
 }
 
 test.each<[string, string[], Fails, string[]]>([
   ['nothing', DUAL, () => false, []],
   ['a cable', DUAL, at('h1/a'), ['h1/a both']],
-  ['one direction each of two cables', DUAL, ({ from, to }) => to === 'h1/a' || from === 'h2/b', ['h1/a receives', 'h2/b sends']],
+  [
+    'one direction each of two cables',
+    DUAL,
+    ({ from, to }) => to === 'h1/a' || from === 'h2/b',
+    ['h1/a receives', 'h2/b sends'],
+  ],
   ['the trunk', DUAL, across, ['a-b']],
   ['one direction of the trunk', DUAL, (path) => across(path) && switchOf(path.from) === 'b', ['a<b']],
   ['a switch', DUAL, at('/b'), ['switch b']],
@@ -69,15 +86,27 @@ test.each<[string, string[], Fails, string[]]>([
 
 test('without the wiring, a trunk is still found, and a switch is reported as its NICs', () => {
   expect(locate(DUAL, table(DUAL, across), false)).toEqual(['a-b']);
-  expect(locate(DUAL, table(DUAL, at('/b')), false)).toMatchObject([/^h1.b both/, /^h2.b both/].map((it) => expect.stringMatching(it) as unknown));
-  expect(locate(DUAL, table(DUAL, () => true), false)).toEqual(['network']);
+  expect(locate(DUAL, table(DUAL, at('/b')), false)).toMatchObject(
+    [/^h1.b both/, /^h2.b both/].map((it) => expect.stringMatching(it) as unknown),
+  );
+  expect(
+    locate(
+      DUAL,
+      table(DUAL, () => true),
+      false,
+    ),
+  ).toEqual(['network']);
 });
 
 test.each<[string, Record<string, number>, string[]]>([
   ['one node', { h6: 0 }, ['h6 | h6/c sends']],
   ['the nodes of a switch at once', { h5: 0, h6: 100 }, ['ab-c | switch c | h5+h6']],
   ['nodes of different switches at once', { h4: 0, h6: 100 }, ['h4 | h4/b sends', 'h6 | h6/c sends']],
-  ['the nodes of a switch, a minute apart', { h5: 0, h6: 60_000 }, ['h5 | h5/c sends', 'h6 | h6/c sends | ab-c | switch c']],
+  [
+    'the nodes of a switch, a minute apart',
+    { h5: 0, h6: 60_000 },
+    ['h5 | h5/c sends', 'h6 | h6/c sends | ab-c | switch c'],
+  ],
 ])('the silence of %s names every place that fits', (_, silentSince, expected) => {
   expect(locate(CHAIN, silence(silentSince))).toEqual(expected);
 });
@@ -94,7 +123,9 @@ test('a dead target is its own fault, unless it fell silent with a part of the n
 
 test('a NIC without a link explains its paths, whatever else would', () => {
   const evidence = table(DUAL.slice(1, 3), () => true);
-  expect(locate(DUAL.slice(1, 3), { ...evidence, unplugged: ['h1/b'], silentSince: { h2: 0 } })).toEqual(['h1/b both | switch b']);
+  expect(locate(DUAL.slice(1, 3), { ...evidence, unplugged: ['h1/b'], silentSince: { h2: 0 } })).toEqual([
+    'h1/b both | switch b',
+  ]);
 });
 
 test('however few paths are known, one fault is found as one, and is among the places that are named', () => {

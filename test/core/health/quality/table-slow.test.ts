@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { DaemonStatus } from '../../../../src/client/document.js';
 import { LINK_METRICS } from '../../../../src/companion/metrics/link-metrics.js';
 import { currentConditions } from '../../../../src/companion/notify/conditions.js';
+import type { Cluster } from '../../../../src/config/cluster.js';
 import type { NodeStatus } from '../../../../src/core/status.js';
 import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../../src/render/text/colors.js';
@@ -26,7 +27,8 @@ test('a cut trunk is one problem, and the paths behind it are unknown', async ()
   expect(await pathOf()).toMatchObject({ state: 'dead', lossRatio: 1 });
   expect((await pathOf()).sent).toBeGreaterThanOrEqual(sent);
   expect(problems(cut)).toEqual(['paths-dead node-lost']);
-  const advice = 'baton cannot tell whether the fault is in the trunk between a and b, switch b, or h3 and h4 themselves';
+  const advice =
+    'baton cannot tell whether the fault is in the trunk between a and b, switch b, or h3 and h4 themselves';
   expect(currentConditions(cut).map(({ event, action }) => [event, action?.startsWith(advice)])).toEqual([
     ['path-degraded', true],
     ['node-lost', true],
@@ -34,7 +36,11 @@ test('a cut trunk is one problem, and the paths behind it are unknown', async ()
   ]);
   const [matrix] = connectivityByNetwork(asDaemon(cut));
   expect(matrix!.suspicions).toMatchObject([{ what: 'trunk' }]);
-  expect(connectivityMatrixText(matrix!, noColors).slice(2, 7).map((line) => line.split(/ {2,}/))).toEqual([
+  expect(
+    connectivityMatrixText(matrix!, noColors)
+      .slice(2, 7)
+      .map((line) => line.split(/ {2,}/)),
+  ).toEqual([
     ['sender ↓ receiver →', 'h1/eth0', 'h2/eth0', 'h3/eth0', 'h4/eth0', '10.77.0.254'],
     ['h1/eth0', '-', '0%', '.', '.', '0%'],
     ['h2/eth0', '0%', '-', '.', '.', '.'],
@@ -42,7 +48,7 @@ test('a cut trunk is one problem, and the paths behind it are unknown', async ()
     ['h4/eth0', 'lost', 'lost', '.', '-', '.'],
   ]);
   const metric = LINK_METRICS.find(({ name }) => name === 'baton_link_fault_info')!;
-  expect(metric.samples(asDaemon(cut), undefined as never).map(([labels]) => Object.values(labels).join(' '))).toEqual([
+  expect(metric.samples(asDaemon(cut), {} as Cluster).map(([labels]) => Object.values(labels).join(' '))).toEqual([
     'public dead trunk a - b false',
     'public dead switch b false',
     'public dead node h3,h4 false',
@@ -60,14 +66,17 @@ test('a trunk that is dead in one direction is not taken for a firewall', async 
   expect(problems(await status())).toEqual([expect.stringMatching(/^paths-dead .*(path-down|heartbeats-blocked)/)]);
 });
 
-test.each(['stop h4', 'close-port h4', 'freeze-for h1 3s', 'loss 100% h4.eth0 for 500ms'])('%s leaves no path dead', async (fault) => {
-  const { inject, wait, status } = await startRacks({ nodes: ['ab', 'a', 'a', 'ab'] });
-  await inject(fault);
-  await wait(fault.startsWith('freeze') ? 3.05 : 0);
-  for (let i = 0; i < 12; i++) {
-    const { paths } = (await status()).nets[0]!.quality!;
-    expect(paths.length).toBeGreaterThan(0);
-    expect(paths.filter(({ state }) => state === 'dead')).toEqual([]);
-    await wait(1);
-  }
-});
+test.each(['stop h4', 'close-port h4', 'freeze-for h1 3s', 'loss 100% h4.eth0 for 500ms'])(
+  '%s leaves no path dead',
+  async (fault) => {
+    const { inject, wait, status } = await startRacks({ nodes: ['ab', 'a', 'a', 'ab'] });
+    await inject(fault);
+    await wait(fault.startsWith('freeze') ? 3.05 : 0);
+    for (let i = 0; i < 12; i++) {
+      const { paths } = (await status()).nets[0]!.quality!;
+      expect(paths.length).toBeGreaterThan(0);
+      expect(paths.filter(({ state }) => state === 'dead')).toEqual([]);
+      await wait(1);
+    }
+  },
+);
