@@ -46,7 +46,7 @@ export function describeAlarm(
   // affects them directly.
   const cutOff = all.length === 0 && entry.explains?.includes('network') ? networksDown(status) : [];
   const services = own.length > 0 ? own : harmed.length > 0 ? harmed : [...all];
-  const danger = entry.danger ?? (all.length === 0 ? entry.withoutPackages : undefined);
+  const { danger, action = entry.action } = (all.length === 0 ? entry.withoutPackages : undefined) ?? entry;
   const sentences = [
     ...(danger === undefined ? [] : [danger]),
     ...cutOff.map((net) => `Clients cannot reach ${status.node} on network ${net}.`),
@@ -64,7 +64,7 @@ export function describeAlarm(
       actionForCause(alarm, status) ??
       (entry.isOutage && actionForPlacement(name, status)) ??
       actionForArbiter(alarm.what, status) ??
-      withRealNames(entry.action, about, status),
+      withRealNames(action, about, status),
     about,
     subject: about.address ?? about.package ?? about.nic ?? about.net ?? about.node ?? '',
     services,

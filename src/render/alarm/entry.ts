@@ -49,8 +49,8 @@ export interface AlarmEntry extends ProblemTraits {
   explains?: readonly PackageNotUpReason[];
   /** The alarm is always critical, and this sentence says why. */
   danger?: string;
-  /** On a node without packages, whose own addresses are the service, the alarm is critical and this sentence says why. */
-  withoutPackages?: string;
+  /** What replaces `danger` and `action` in a cluster without packages, where a node's own addresses are the service. */
+  withoutPackages?: { danger?: string; action?: string };
 }
 
 export interface WordedAlarmEntry<Code extends AlarmName> extends AlarmEntry {

@@ -6,6 +6,7 @@ import { formatLossRatio } from '../../core/loss-text.js';
 import { advised } from '../alarm/entry.js';
 import { faultObservation, locationText } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
+import { onlyMonitors } from '../../core/takeover/involvement.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 const TRAFFIC_STAYS = {
@@ -42,7 +43,8 @@ export function describeLossyPath(
   return `${loss}. baton cannot tell where the fault is, so it moves nothing${hasTargets ? '' : '. A ping target would help to locate it'}`;
 }
 
-function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: AlarmPlace): string | AlarmWords {
+function withOutcome(loss: string, outcome: LossOutcome, net: string, env: AlarmPlace): string | AlarmWords {
+  if (onlyMonitors(env)) return loss;
   const movable = (command: string): AlarmWords =>
     advised(`${loss}. Traffic is still on it`, 'To move it, run', command);
   switch (outcome.kind) {
@@ -52,7 +54,7 @@ function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: 
       return outcome.isActiveLossy ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
     }
     case 'no-package':
-      return `${loss}. No package runs on ${self.name} now. If one has moved away without a drain, its connections were reset`;
+      return `${loss}. No package runs on ${env.self.name} now. If one has moved away without a drain, its connections were reset`;
     case 'heartbeats-only':
       return `${loss}. Heartbeats also use the other paths. Clients are not affected`;
     case 'followed':

@@ -50,8 +50,8 @@ On a server that has no packages, the server's own addresses count as the servic
 network has no working interface.
 `;
 
-function severityOf({ danger, isAboutPackage, explains }: AlarmEntry): string {
-  if (danger !== undefined) return 'Always critical.';
+function severityOf({ danger, withoutPackages, isAboutPackage, explains }: AlarmEntry): string {
+  if (danger !== undefined) return withoutPackages ? 'Critical if the cluster has packages.' : 'Always critical.';
   if (isAboutPackage) return 'Critical while clients of the package are affected, and otherwise a warning.';
   return explains === undefined
     ? 'Warning.'

@@ -52,6 +52,7 @@ import { repairNicConfigIfNeeded } from './repair.js';
 import { routesRefusedOn } from './refused-routes.js';
 import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
 import type { NetState } from './state.js';
+import { onlyMonitors } from '../involvement.js';
 
 const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
 
@@ -191,7 +192,8 @@ function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: Net
 }
 
 function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNicDecision): void {
-  if (choice.do !== 'refuse') {
+  // A link monitor has nothing to fail over to, and reports the interface that is down like any other.
+  if (choice.do !== 'refuse' || onlyMonitors(context.env)) {
     net.refused = null;
     clearTakeoverAlarm(context, `refused ${net.net}`);
     return;

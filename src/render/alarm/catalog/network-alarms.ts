@@ -130,7 +130,10 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/host-network.md',
     rootCause: { route: 1, unreachable: 2 },
     explains: ['route'],
-    withoutPackages: 'Clients in other subnets cannot reach this node.',
+    withoutPackages: {
+      danger: 'Clients in other subnets cannot reach this node.',
+      action: 'Check `ip route` and the router. If you removed the route on purpose, restart batond.',
+    },
     text: ({ family, table, via, isLost }) => {
       const route = `the IPv${family} default route${table === undefined ? '' : ` of table ${table}`}${via.length === 0 ? '' : ` via ${via.join(', ')}`}`;
       if (!isLost) return `this node cannot reach other subnets: the router of ${route} does not answer`;

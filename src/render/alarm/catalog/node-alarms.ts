@@ -59,9 +59,11 @@ export const NODE_ALARMS = {
       "Find out which node's clock is wrong, for example with `chronyc tracking`, and fix its clock source or its time synchronization.",
     page: 'docs/reference/guarantees.md',
     danger: 'Leases may overlap during a failover, so split brain is possible.',
-    text: ({ node, leastPpm, mostPpm, limitPpm }) => {
+    withoutPackages: {},
+    text: ({ node, leastPpm, mostPpm, limitPpm }, { cluster }) => {
+      const limit = cluster.packages.length > 0 ? 'leases are safe only up to' : 'baton expects at most';
       const range = new Set([leastPpm, mostPpm].map(Math.abs).sort((a, b) => a - b));
-      return `the clock of ${node} runs ${[...range].join(' to ')} ppm ${leastPpm > 0 ? 'faster' : 'slower'} than the clock of this node, and leases are safe only up to a difference of ${limitPpm} ppm`;
+      return `the clock of ${node} runs ${[...range].join(' to ')} ppm ${leastPpm > 0 ? 'faster' : 'slower'} than the clock of this node, and ${limit} a difference of ${limitPpm} ppm`;
     },
   },
   'path-down': {
