@@ -28,7 +28,7 @@ export const RELEASE_ONLY = [
   'test/cli/interruption-kernel.test.ts',
   'test/client/shop-kernel.test.ts',
   'test/companion/console/large-kernel.test.ts',
-  'test/companion/console/lossy-kernel.test.ts',
+  'test/companion/console/monitor-kernel.test.ts',
   'test/companion/console/page-kernel.test.ts',
   'test/companion/console/report-pictures-kernel.test.ts',
   'test/companion/copy/copies-kernel.test.ts',

@@ -14,7 +14,7 @@ interface Lldpd {
 }
 
 /** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
-export function startLldpd(namespace: string, hostname: string): Lldpd {
+export function startLldpd(namespace: string, hostname: string, more: readonly string[] = []): Lldpd {
   const folder = mkdtempSync(join(tmpdir(), 'baton-lldpd-'));
   chmodSync(folder, 0o755);
   const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
@@ -23,6 +23,7 @@ export function startLldpd(namespace: string, hostname: string): Lldpd {
     'system capabilities enabled bridge',
     'lldp tx-interval 1',
     'lldp tx-hold 60',
+    ...more,
   ];
   writeFileSync(config, settings.map((line) => `configure ${line}\n`).join(''));
   const child = spawn('ip', ['netns', 'exec', namespace, LLDPD, '-d', '-u', socket, '-O', config], { stdio: 'ignore' });

@@ -14,6 +14,8 @@ export const DESKTOP_VIEWPORT = { width: 1440, height: 900 };
 export const PHONE_VIEWPORT = { width: 390, height: 844 };
 export const WALL_VIEWPORT = { width: 1920, height: 1080 };
 
+const MARGIN_PX = 10;
+
 /** The folder for the screenshots of docs/operating/web-console.md. If it is not set, no screenshots are taken. */
 export const SCREENSHOT_FOLDER = process.env['BATON_PICTURES'];
 
@@ -72,15 +74,16 @@ export function drawingOverflowPx(page: Page): Promise<number> {
     .evaluate((frame: { scrollWidth: number; clientWidth: number }) => frame.scrollWidth - frame.clientWidth);
 }
 
-/** Saves a screenshot. Without `heightPx`, it captures the whole page. */
-export async function saveScreenshot(page: Page, name: string, heightPx?: number): Promise<void> {
+/** Saves a screenshot down to `end`, which is a height in pixels or the selector of the last element. */
+export async function saveScreenshot(page: Page, name: string, end: number | string = 'main'): Promise<void> {
   if (SCREENSHOT_FOLDER === undefined) return;
   // Wait until the connectivity matrix has a full window of data and the timeline has advanced.
   await page.waitForTimeout(2500);
   await page.evaluate('document.activeElement.blur(), scrollTo(0, 0)');
   // The option `fullPage` resizes the window during the capture, and the timeline can then be drawn for the wrong width.
   const viewport = page.viewportSize()!;
-  const height = heightPx ?? (await page.evaluate<number>('document.documentElement.scrollHeight'));
+  const box = typeof end === 'number' ? { y: 0, height: end - MARGIN_PX } : (await page.locator(end).boundingBox())!;
+  const height = Math.round(box.y + box.height + MARGIN_PX);
   await page.setViewportSize({ ...viewport, height });
   await page.screenshot({ path: join(SCREENSHOT_FOLDER, `console-${name}.png`) });
   await page.setViewportSize(viewport);

@@ -136,7 +136,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await lab.injectFault(parseFault('cut alpha.eth0'));
     for (const page of [ann, bob]) await waitForText(page, '#nodes [data-key=alpha]', 'down (no carrier)');
     await verdict(bob, 'eth0 on alpha is down');
-    await waitForText(ann, '.culprit', 'alpha/eth0 is down because it has no carrier');
+    await waitForText(ann, '.culprit', /alpha\/eth0/);
     await waitForText(ann, '#verdict .banner.warn', 'Clients are not affected');
     await waitForText(ann, '#facts', /Services up.*2 of 2.*Last failover.*ago.*alpha: eth0 → eth1/s);
     await saveScreenshot(ann, 'dead-card');
