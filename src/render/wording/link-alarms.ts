@@ -40,7 +40,8 @@ export function describeLossyPath(
       : `on network ${net}, ${faultObservation(fault)}. ${locationText(fault)}`;
   if (detour) return withOutcome(`${loss}. ${detour.nic} reaches the ping targets across it`, detour.outcome, net, env);
   if (fault.kind !== 'path') return loss;
-  return `${loss}. baton cannot tell where the fault is, so it moves nothing${hasTargets ? '' : '. A ping target would help to locate it'}`;
+  const consequence = onlyMonitors(env) ? '' : ', so it moves nothing';
+  return `${loss}. baton cannot tell where the fault is${consequence}${hasTargets ? '' : '. A ping target would help to locate it'}`;
 }
 
 function withOutcome(loss: string, outcome: LossOutcome, net: string, env: AlarmPlace): string | AlarmWords {
