@@ -92,6 +92,7 @@ describe.skipIf(lacks !== null)(`a link monitor in the kernel lab (${lacks ?? 'r
     await saveScreenshot(page, name, '#quality');
     if (state === 'lossy') await saveScreenshot(page, 'fault-located', '#heard');
     await page.setViewportSize(PHONE_VIEWPORT);
+    expect((await page.locator('#verdict h2').boundingBox())!.width).toBeGreaterThan(PHONE_VIEWPORT.width / 2);
     await saveScreenshot(page, `${name}-phone`, '#quality');
     await expect.poll(() => pageOverflowPx(page)).toBeLessThanOrEqual(0);
     expect(await accessibilityViolations(page)).toEqual([]);
