@@ -70,7 +70,8 @@ export function pageOverflowPx(page: Page): Promise<number> {
 /** Returns by how much the visible topology is wider than its frame. */
 export function drawingOverflowPx(page: Page): Promise<number> {
   return page
-    .locator('.drawing:visible')
+    .locator('.drawing:visible, .segment:visible')
+    .first()
     .evaluate((frame: { scrollWidth: number; clientWidth: number }) => frame.scrollWidth - frame.clientWidth);
 }
 

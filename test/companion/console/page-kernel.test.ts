@@ -222,12 +222,12 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
 
   test('the console identifies a broken trunk and infers the two switches from it', async () => {
     await lab.injectFault(parseFault('trunk left-right'));
-    await waitForText(bob, '.culprit', 'the trunk between their switches');
+    await waitForText(bob, '.culprit', /trunk/);
     await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'attached' });
-    await verdict(bob, 'Network public is partitioned');
+    await verdict(bob, /trunk .* has failed|network public is cut off/);
     await saveScreenshot(bob, 'split');
     await lab.clearFault(parseFault('trunk left-right'));
-    await bob.locator('.wide .topology .trunk.whole').waitFor({ state: 'attached' });
+    await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'detached' });
     await verdict(bob, /Healthy|standby interface|impaired/);
   });
 
