@@ -199,6 +199,13 @@ describe('the charts', () => {
     expect(await states(true)).toHaveLength(30);
   });
 
+  test('combine several samples in each point, because a single one has no spread', async () => {
+    const asked: LinkHistoryQuery[] = [];
+    const history = historyOf([{ from: 'alpha/eth0', to: 'alpha/eth1', points: [minute(1, 0)] }], asked);
+    await pathsView(history, daemonWithQuality(LOSSY).status, { ...REQUEST, widthPx: 1400 });
+    expect(asked.map(({ stepMs }) => stepMs)).toEqual([20_000, 20_000]);
+  });
+
   test('are stretched while the history is much shorter than the time range', async () => {
     const asked: LinkHistoryQuery[] = [];
     const history = historyOf([{ from: 'alpha/eth0', to: 'alpha/eth1', points: [minute(10, 0)] }], asked);

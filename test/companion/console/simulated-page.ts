@@ -118,8 +118,6 @@ export async function startSimulatedConsole(
         time: new Date(Date.now() + line.at - lab.now()).toISOString(),
       }));
   const journal = readJournal();
-  const history = new LinkHistoryLog(folder);
-  const startedAt = Date.now() - lab.now();
   const followers = new Set<(line: JournalLine) => void>();
   const seen = {
     asked: [] as OperatorRequest[],
@@ -152,7 +150,7 @@ export async function startSimulatedConsole(
       followers.add(onLine);
       return () => void followers.delete(onLine);
     },
-    linkHistory: (query) => history.read(query, startedAt + lab.now()),
+    linkHistory: (query) => new LinkHistoryLog(folder).read(query),
     clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });
@@ -204,13 +202,6 @@ export async function startSimulatedConsole(
       const time = new Date().toISOString();
       const lines = [...fresh, ...others.map((entry) => ({ ...entry, node, time }))].sort((a, b) => a.at - b.at);
       for (const line of lines) for (const onLine of followers) onLine(line);
-    },
-    /** Runs the simulator, and samples its table of paths as batond does. */
-    async recordUntil(untilMs: number): Promise<void> {
-      while (lab.now() < untilMs) {
-        await lab.runUntil(lab.now() + 5000);
-        await history.add((await lab.status(node))!, startedAt + lab.now());
-      }
     },
     async close(): Promise<void> {
       seen.hangs = false;

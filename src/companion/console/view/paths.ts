@@ -16,8 +16,9 @@ const SMALL_CHART_POINTS = 40;
 const LARGE_CHART = { pointPx: 7, pointsMax: 240 };
 /** The chart of a young history is stretched, down to this range. */
 const SPAN_MIN_MS = 120_000;
-const STEP_MIN_MS = 5000;
-const REFRESH_MAX_MS = 30_000;
+/** A point needs several samples to have a spread. Only a very short range has points of a single sample. */
+const STEP = { sampleMs: 5000, spreadMs: 20_000, pointsMin: 24 };
+const REFRESH = { minMs: 5000, maxMs: 30_000, share: 1 / 180 };
 /** This many rows of small charts are shown until the user asks for all. The width is that in the style sheet. */
 const TILES = { rows: 6, widthPx: 218, columnsMin: 2 };
 
@@ -45,7 +46,7 @@ export async function pathsView(
   const paths = worstFirst(status, history);
   const stepMs = stepOf(spanMs, Math.min(LARGE_CHART.pointsMax, request.widthPx / LARGE_CHART.pointPx));
   // The present states are on the charts too, so they are refreshed long before a point is added to a month.
-  const refreshMs = Math.min(stepMs, REFRESH_MAX_MS);
+  const refreshMs = Math.min(Math.max(REFRESH.minMs, spanMs * REFRESH.share), REFRESH.maxMs);
   const [from = '', to = ''] = request.path.split(' ');
   const unmeasured = to === '' ? paths[0] : { from, to, present: undefined, points: [] };
   const shown = paths.find((path) => pathKey(path) === request.path) ?? unmeasured;
@@ -58,7 +59,8 @@ export async function pathsView(
 }
 
 function stepOf(spanMs: Ms, points: number): Ms {
-  return Math.max(STEP_MIN_MS, Math.round(spanMs / points));
+  const leastMs = Math.min(STEP.spreadMs, spanMs / STEP.pointsMin);
+  return Math.round(Math.max(STEP.sampleMs, leastMs, spanMs / points));
 }
 
 /** Reads the history of all paths. If it covers less than half of the time range, the range is shortened to fit. */
