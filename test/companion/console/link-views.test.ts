@@ -113,7 +113,10 @@ test('the diagram of a cluster with packages marks the cable, the trunk and the 
     ...LOSSY.faults,
     { kind: 'target', target: GATEWAY, lossRatio: 0.2 },
   ];
-  const snapshot = await snapshotWith(consoleScenario(['alpha', 'beta'], { packages, quorum: 'none' }), { attachments, faults });
+  const snapshot = await snapshotWith(consoleScenario(['alpha', 'beta'], { packages, quorum: 'none' }), {
+    attachments,
+    faults,
+  });
   const svg = topologyView(snapshot).source;
   expect(svg).toContain('cable from alpha.eth0 to switch sw-a: alpha/eth0 loses 5%');
   expect(svg).toMatch(/"trunk broken"[^>]*><title>trunk sw-a-sw-b/);

@@ -62,7 +62,9 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
 
 export function healthBannerView({ tone, text, summary, problems }: HealthBanner): Markup {
   const [first, ...others] = problems.map((it) => problemItem(it, problems[0]!));
-  const list = first ? markup`<div class="problems"><ul>${first}</ul>${foldedList('other problem', others)}</div>` : null;
+  const list = first
+    ? markup`<div class="problems"><ul>${first}</ul>${foldedList('other problem', others)}</div>`
+    : null;
   return markup`<div class="banner ${tone}">${statusIcon(tone)}<div><h2>${text}</h2>${summary === '' ? null : markup`<p>${summary}</p>`}</div>${list}</div>`;
 }
 
