@@ -4,7 +4,7 @@
  * disabled, so that no MAC moves.
  *
  *     bridge ── p1 egress hook ──▶ node
- *                  └ dup / fwd ─▶ tap ─▶ relay ─▶ p1, bypassing the hook
+ *                  └ dup / fwd ─▶ tap ─▶ relay ─▶ p1, marked
  */
 import type { Fault } from '../scenario/scenario.js';
 import { NetworkProbeProcess, compileProber } from './prober.js';
@@ -17,6 +17,8 @@ type Disturbance = Extract<Fault, { fault: 'duplicate' | 'reorder' | 'delay' }>;
 
 /** The maximum delay of a reordered frame. */
 const LATE_MAX_MS = 30;
+/** The mark of the frames that the relay sends (`prober/relay.c`). Since Linux 5.16, they pass the egress hook again. */
+const RELAYED_MARK = 0x1a7e;
 
 let relays = 0;
 
@@ -27,7 +29,8 @@ interface RelayedPort {
 }
 
 function relayedPorts(wire: LabNetwork, fault: Disturbance): RelayedPort[] {
-  if ('trunk' in fault && fault.trunk !== undefined) return trunkEnds(wire.wiring, fault.trunk).map((port) => ({ port }));
+  if ('trunk' in fault && fault.trunk !== undefined)
+    return trunkEnds(wire.wiring, fault.trunk).map((port) => ({ port }));
   if (!fault.at) return nodeAndClientCables(wire).map(({ port }) => ({ port }));
   const cable = cableAtNic(wire.wiring, fault.at);
   // Frames that this NIC sends leave the switch by the other ports.
@@ -56,7 +59,7 @@ export async function injectRelayedFault(wire: LabNetwork, fault: Disturbance): 
     const chains = here.map(
       ({ port, from }) =>
         `chain ${port.name} { type filter hook egress device "${port.name}" priority 10;\n` +
-        `${from === undefined ? '' : `ether saddr ${from} `}${chance}${statement} to "${tapOf(port)}"\n}`,
+        `meta mark != ${RELAYED_MARK} ${from === undefined ? '' : `ether saddr ${from} `}${chance}${statement} to "${tapOf(port)}"\n}`,
     );
     await loadNftRules(namespace, `table netdev late${id} {\n${chains.join('\n')}\n}\n`);
     undo.push(async () => {

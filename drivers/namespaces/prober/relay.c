@@ -1,6 +1,7 @@
 /*
  * Relays frames that a switch port's egress hook diverts to a tap (nft `dup to` or `fwd to`). They leave by the
- * original port, immediately or after a delay, and do not pass the hook again. A random delay reorders them.
+ * original port, immediately or after a delay, with a mark by which the hook can let them pass. A random delay
+ * reorders them.
  */
 #define _GNU_SOURCE
 #include "prober.h"
@@ -15,7 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { RELAYS_MAX = 32, HELD_MAX = 4096, FRAME_MAX = 2048 };
+enum { RELAYS_MAX = 32, HELD_MAX = 4096, FRAME_MAX = 2048, RELAYED_MARK = 0x1a7e };
 
 static struct relay {
     int tap, port;
@@ -64,6 +65,9 @@ void relay_add(const char *tap, const char *port, const char *late_ms) {
     if (relay->tap < 0 || ioctl(relay->tap, TUNSETIFF, &request))
         die(tap);
     relay->port = open_sender(port);
+    int mark = RELAYED_MARK;
+    if (setsockopt(relay->port, SOL_SOCKET, SO_MARK, &mark, sizeof mark))
+        die(port);
     const char *dash = strchr(late_ms, '-');
     relay->late_min_ms = dash ? atof(late_ms) : 0;
     relay->late_max_ms = atof(dash ? dash + 1 : late_ms);
