@@ -71,7 +71,7 @@ import {
   type HealthContextWithoutActions,
 } from './state.js';
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
-import { measureTargetReply } from './target-loss.js';
+import { discardSilenceSince, measureTargetReply } from './target-loss.js';
 import { followUpTargetReply } from './target-requests.js';
 import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
@@ -357,7 +357,9 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   const { pollMs } = env.cluster.timing;
   const lost = countMissingPolls(context, net, nic, key, poll);
   if (lost > 0) noteLostFrames(context, nic, key, lost);
+  const heardAt = nic.hears[key]?.at;
   const isNew = recordPollFrame(context, nic, key, poll);
+  if (isNew && heardAt !== undefined) discardSilenceSince(context, nic, heardAt);
   const isOwn = poll.node === env.self.name;
   if (!isOwn && poll.kind !== 'answer') {
     recordMulticast(context, net, key);

@@ -30,6 +30,8 @@ const SCORE = { proven: 4, refuted: -3 };
 /** The following times are in samples. A request is lost if it is not answered within the first. */
 const TIMEOUT_SAMPLES = 2;
 const SLICE_SAMPLES = 5;
+/** Two silences that begin within this time may have a common cause. */
+const TOGETHER_SAMPLES = 4;
 /** Two separate losses within `quiet` start a test, which ends after that time without a loss, or after `max`. */
 const TEST_SAMPLES = { quiet: 20, max: 130 };
 const PAUSE_SAMPLES = { min: 20, max: 320 };
@@ -118,6 +120,17 @@ export function measureTargetReply(
     id !== undefined || (waiting!.length === 1 && request.at - previousAt > (quality.latency?.probeMs ?? 0));
   if (isCertain) quality.latency = recordTargetRoundTrip(context, nic, quality.latency, kind, context.now - request.at);
   return false;
+}
+
+/**
+ * Discards the lost requests of the targets that fell silent at about that time, together with a NIC that has now returned.
+ * They are asked rarely, and would otherwise appear to be the only thing that is still dead.
+ */
+export function discardSilenceSince({ env, now }: HealthContextWithoutActions, nic: NicState, at: Ms): void {
+  const togetherMs = TOGETHER_SAMPLES * paceOf(env.cluster).sampleMs;
+  for (const { quality, answeredAt } of Object.values(nic.targets))
+    if (quality && now - answeredAt > togetherMs && Math.abs(answeredAt - at) < togetherMs)
+      Object.assign(quality, { open: [], lostRun: 0 });
 }
 
 /** Returns whether the measurement needs ARP or NDP requests beside the pings, to compare the two. */
