@@ -123,6 +123,11 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.ports = new MacLocationTracker(this.#network.sim);
   }
 
+  /** The scenario that was built. */
+  get scenario(): Scenario {
+    return this.#scenario!;
+  }
+
   record(folder: string): void {
     this.#recordings = new SimulatedFlightRecordings(folder);
   }

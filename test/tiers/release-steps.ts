@@ -29,10 +29,14 @@ function vitestSteps(seed: number, pictures: string): Step[] {
 }
 
 function explorerSteps(seed: number): Step[] {
-  return Array.from({ length: SEED_STEPS }, (_, i) => {
+  const explore = (name: string, i: number, ...more: string[]): Step => {
     const seeds = `${seed + i * SEEDS_PER_STEP}..${seed + (i + 1) * SEEDS_PER_STEP - 1}`;
-    return { name: `seeds/${i + 1}`, command: [...ON_NODE_24, ...SCENARIO, 'explore', '--seeds', seeds] };
-  });
+    return { name: `seeds/${name}`, command: [...ON_NODE_24, ...SCENARIO, 'explore', '--seeds', seeds, ...more] };
+  };
+  return [
+    ...Array.from({ length: SEED_STEPS }, (_, i) => explore(String(i + 1), i)),
+    explore('faulty-paths', 0, '--aim', 'faulty-paths'),
+  ];
 }
 
 /** If the host lacks bonds or teams, their scenarios are left out, and only `vm/bond` and `vm/team` test them. */

@@ -74,7 +74,10 @@ export function operatorRecoveryCommands(
       (injection.do === 'inflict' && /^program-(?:fail|die) \S+ (\S+)(?: \d| \w+ 1)$/.exec(injection.fault)) || [];
     if (name !== undefined) commands.add(`package enable ${name}`);
   }
-  const written = generated.scenario.cluster['packages'] as Record<string, { failover?: string; exclusive?: boolean }>;
+  const written = (generated.scenario.cluster['packages'] ?? {}) as Record<
+    string,
+    { failover?: string; exclusive?: boolean }
+  >;
   const typed = schedule.injections.flatMap((injection) => (injection.do === 'command' ? [injection.command] : []));
   for (const name of core)
     if (typed.includes(`node halt ${name}`) || typed.includes(`node remove ${name}`)) commands.add(`node run ${name}`);

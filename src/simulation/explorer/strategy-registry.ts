@@ -9,6 +9,7 @@ import { BYSTANDER_STRATEGIES } from './aim/bystanders.js';
 import { CONFIG_CHANGE_STRATEGIES } from './aim/config-changes.js';
 import { PARTITION_STRATEGIES } from './aim/partitions.js';
 import { FAILOVER_STRATEGIES } from './aim/failovers.js';
+import { FAULTY_PATH_STRATEGIES } from './aim/faulty-paths.js';
 import { FILES_LEFT_STRATEGIES } from './aim/files-left.js';
 import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './aim/fixture.js';
 import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
@@ -56,6 +57,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...PROCEDURE_STRATEGIES,
   ...FILES_LEFT_STRATEGIES,
   ...SERVICE_PORT_STRATEGIES,
+  ...FAULTY_PATH_STRATEGIES,
 };
 
 const SHARE = 0.2;

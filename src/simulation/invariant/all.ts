@@ -47,6 +47,7 @@ import { ClientExperience } from './client-experience.js';
 import { NoFalseDowntimeInvariant } from './no-false-downtime.js';
 import { NoNeedlessOutageInvariant } from './no-needless-outage.js';
 import { OutageNoticedInvariant } from './outage-noticed.js';
+import { FaultLocatedInvariant } from './fault-located.js';
 import { NoFalseBlameInvariant } from './no-false-blame.js';
 import { LossyLinkLeftInvariant } from './lossy-link-left.js';
 import type { VoterHistory } from './voter-history.js';
@@ -118,6 +119,7 @@ function simulatorOnlyInvariants(
     new MacOnOnePortInvariant(facts),
     new TimelyNicFailoverInvariant(facts, lab),
     new NoFalseBlameInvariant(facts, lab),
+    ...(facts.cluster.packages.length === 0 ? [new FaultLocatedInvariant(facts, lab)] : []),
     new LossyLinkLeftInvariant(facts, lab),
     new PlannedMoveInvariant(facts),
     new ConnectionOwnerInvariant(facts, lab),

@@ -267,6 +267,8 @@ function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInv
         return null;
     }
   }
+  // A fault on the cable of a client is not covered.
+  if ([...nodes].some((name) => !cluster.nodes.some((node) => node.name === name))) return null;
   const isUsed = (net: string): boolean =>
     cluster.nets.find(({ name }) => name === net)!.heartbeat !== undefined ||
     cluster.packages.some(({ resources }) => resources.some((it) => it.kind === 'address' && it.net === net));

@@ -13,15 +13,18 @@ const HARMLESS: readonly Fault['fault'][] = ['saturate', 'delay', 'duplicate', '
 
 export class CableHistory {
   readonly #network: Network;
+  readonly #ignored: readonly Fault['fault'][];
   readonly #periods: { fault: Fault; until: Ms }[] = [];
 
-  constructor(network: Network) {
+  /** `ignored` lists the kinds of faults that are not recorded. */
+  constructor(network: Network, ignored = HARMLESS) {
+    this.#ignored = ignored;
     this.#network = network;
   }
 
   record(fault: Fault, isInjected: boolean): void {
     const { now } = this.#network.sim.clock;
-    if (HARMLESS.includes(fault.fault)) return;
+    if (this.#ignored.includes(fault.fault)) return;
     if (isInjected) return void this.#periods.push({ fault, until: now + (cableFaultDurationMs(fault) || Infinity) });
     const key = JSON.stringify(fault);
     for (const period of this.#periods)

@@ -7,7 +7,7 @@ import { CableHistory, type NodeNic } from './cable-history.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /** baton may act on a fault for this long after its end, because periodic bursts have long pauses. */
-const RECENT_MS: Ms = 120_000;
+export const RECENT_MS: Ms = 120_000;
 /** One burst of up to this length does not make a cable faulty. */
 const SHORT_BURST_MS: Ms = 1000;
 const BLAMING_VERDICTS: readonly string[] = ['up lossy', 'up small-frames'];
@@ -79,7 +79,7 @@ export class NoFalseBlameInvariant implements Invariant {
   }
 }
 
-function isShortBurst(fault: Fault): boolean {
+export function isShortBurst(fault: Fault): boolean {
   return fault.fault === 'loss' && fault.everyMs === undefined && (fault.forMs ?? Infinity) <= SHORT_BURST_MS;
 }
 

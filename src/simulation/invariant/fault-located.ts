@@ -1,0 +1,91 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { NodeStatus } from '../../core/status.js';
+import { CableHistory } from './cable-history.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import { blamedParts, partOf, type NetworkPart } from './network-parts.js';
+import { isShortBurst, RECENT_MS } from './no-false-blame.js';
+
+const LOOK_EVERY_MS: Ms = 1000;
+/** The nodes have found each other after this many poll intervals. */
+const STARTED_POLLS = 25;
+const BACKGROUND_PERCENT_MAX = 0.1;
+
+/** Returns whether the fault leaves every path as it is. */
+function isNoise(fault: Fault): boolean {
+  if (fault.fault === 'loss') return partOf(fault) === null && fault.percent <= BACKGROUND_PERCENT_MAX;
+  return ['duplicate', 'reorder', 'drift', 'limit-pings', 'start'].includes(fault.fault);
+}
+
+/** Returns whether the fault is too brief or too mild to hide another one. */
+function isMinor(fault: Fault): boolean {
+  return isShortBurst(fault) || fault.fault === 'freeze-for' || (fault.fault === 'delay' && fault.byMs <= 10);
+}
+
+/**
+ * Rule S26 in a link monitor: each dead, lossy or slow place that a node's status names contains a part that has had a
+ * fault, or one of its alternatives does. Two faults can look exactly like a third one, so the rule applies while at most
+ * one part has had more than a minor fault.
+ */
+export class FaultLocatedInvariant implements Invariant {
+  readonly name = 'S26';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+  readonly #history: CableHistory;
+  #isLooking = false;
+  #isExcused: boolean;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+    this.#history = new CableHistory(lab.network, []);
+    const { topology, differs } = lab.scenario;
+    this.#isExcused = Object.keys({ ...topology.lags, ...differs }).length > 0 || topology.router !== undefined;
+  }
+
+  stepping(_node: string, { kind }: Input): void {
+    if (kind === 'operator-asked' || kind === 'file-taken') this.#isExcused = true;
+  }
+
+  faulted(fault: Fault, isInjected: boolean): void {
+    this.#history.record(fault, isInjected);
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    this.#facts.after(LOOK_EVERY_MS, () => this.#look());
+  }
+
+  #look(): void {
+    const recent = this.#history.recent(RECENT_MS);
+    const faults = recent.filter((fault) => !isNoise(fault));
+    const parts = faults.map(partOf);
+    const major = new Set(faults.filter((fault) => !isMinor(fault)).map(partOf));
+    this.#isLooking = recent.length > 0 && !this.#isExcused && major.size <= 1 && !parts.includes(null);
+    if (!this.#isLooking) return;
+    const { nodes, cluster } = this.#facts;
+    const startedBy = this.#facts.now() - STARTED_POLLS * cluster.timing.pollMs;
+    const starting = nodes.filter((node) => this.#facts.host(node).runsSince > startedBy);
+    const faulty = [...parts, ...starting.map((node): NetworkPart => `node ${node}`)];
+    for (const daemon of this.#lab.network.daemons.values()) {
+      const status = daemon.status();
+      if (status !== null) this.#check(status, faulty);
+    }
+    this.#facts.after(LOOK_EVERY_MS, () => this.#look());
+  }
+
+  #check({ node, nets }: NodeStatus, faulty: readonly (NetworkPart | null)[]): void {
+    for (const { name, quality } of nets) {
+      const nics = this.#facts.cluster.nodes.flatMap((member) =>
+        member.nets
+          .flatMap((it) => (it.net === name ? [it.primary, ...it.standby] : []))
+          .map((nic) => `${member.name}/${nic}`),
+      );
+      for (const fault of quality?.faults ?? []) {
+        const blamed = blamedParts(this.#lab.scenario.topology, nics, fault);
+        if (blamed === null || blamed.some((part) => faulty.includes(part))) continue;
+        const text = `${node} explained ${fault.state} paths by a healthy ${fault.kind} (${blamed.join(', ')})`;
+        this.#facts.violated('S26', text);
+      }
+    }
+  }
+}
