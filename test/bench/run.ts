@@ -36,6 +36,7 @@ import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
 import { latencyBench } from './latency.js';
 import { linkHistoryBench } from './link-history.js';
+import { linkMonitorBench } from './link-monitor.js';
 import { linkQualityBench } from './link-quality/bench.js';
 
 const BENCHES: Record<string, Bench> = {
@@ -46,6 +47,7 @@ const BENCHES: Record<string, Bench> = {
   outages: outagesBench,
   'link-quality': linkQualityBench,
   'link-history': linkHistoryBench,
+  'link-monitor': linkMonitorBench,
   crash: crashBench,
   moves: movesBench,
   routed: routedBench,

@@ -1,0 +1,137 @@
+/** Runs a large link monitor on a healthy network, and reports its cost and any false alarm. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { TIMING_PROFILES } from '../../src/config/timing.js';
+import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench, type BenchResult } from './bench.js';
+import { cpuSeconds, daemonIn, rssMb } from './idle.js';
+import { GATEWAY, scenario } from './network.js';
+import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { formatBenchTable } from './table.js';
+
+const OPTIONS = {
+  nodes: { type: 'string' },
+  over: { type: 'string' },
+  timing: { type: 'string' },
+  json: { type: 'boolean' },
+} as const;
+const HEALTHY_WITHIN_MS = 180_000;
+/** The daemons start at the same time, and need this long to compile their code and to end their first tests. */
+const SETTLE_MS = 20_000;
+/** The status of one node is read at this interval, because a fault can appear in it without an alarm. */
+const LOOK_EVERY_MS = 2000;
+const PROGRESS_EVERY_MS = 60_000;
+
+/** The totals of one node, or their rates per second. */
+type Counters = Record<'cpuS' | 'sent' | 'received' | 'sentBytes', number>;
+
+function monitorNetwork(names: readonly string[], timing: string): Scenario {
+  const each = (of: (n: number) => object): object => Object.fromEntries(names.map((name, i) => [name, of(i + 1)]));
+  return scenario(
+    'link-monitor',
+    {
+      switches: ['left', 'right'],
+      trunks: ['left-right'],
+      nodes: each(() => ({ eth0: 'left', eth1: 'right' })),
+      clients: { router: { switch: 'left', addresses: [`${GATEWAY}/24`] } },
+    },
+    {
+      timing,
+      nets: { public: { heartbeat: 'public', targets: [GATEWAY] } },
+      nodes: each((n) => ({ public: { primary: 'eth0', standby: ['eth1'], address: `10.77.0.${n}/24` } })),
+    },
+  );
+}
+
+function readCounters(pid: number): Counters {
+  const nics = [...readFileSync(`/proc/${pid}/net/dev`, 'utf8').matchAll(/^\s*eth\d:(.*)$/gm)];
+  const column = (i: number): number =>
+    nics.reduce((sum, [, fields]) => sum + Number(fields!.trim().split(/\s+/)[i]), 0);
+  return { cpuS: cpuSeconds(pid), received: column(1), sentBytes: column(8), sent: column(9) };
+}
+
+async function waitUntilHealthy(lab: NamespacesLab, names: readonly string[]): Promise<void> {
+  await waitForLabCondition('a healthy cluster', lab, HEALTHY_WITHIN_MS, async () => {
+    await sleep(LOOK_EVERY_MS);
+    const statuses = await Promise.all(names.map((name) => lab.status(name)));
+    return statuses.every(
+      (it) => it?.nics.every(({ health }) => health === 'up') && it.peers.every(({ health }) => health === 'alive'),
+    );
+  });
+}
+
+/** Returns the false findings of that time: alarms, located faults, and interfaces or nodes that were marked down. */
+async function watch(
+  lab: NamespacesLab,
+  names: readonly string[],
+  overMs: number,
+  log: (line: string) => void,
+): Promise<string[]> {
+  const findings = new Set<string>();
+  for (let turn = 1; lab.now() < overMs; turn++) {
+    await lab.runUntil(Math.min(overMs, turn * LOOK_EVERY_MS));
+    const node = names[turn % names.length]!;
+    const status = await lab.status(node);
+    if (status === null) findings.add(`${node} did not answer`);
+    for (const { state, kind } of status?.nets[0]?.quality?.faults ?? [])
+      findings.add(`${node} showed a ${state} ${kind}`);
+    if ((turn * LOOK_EVERY_MS) % PROGRESS_EVERY_MS === 0) log(`${Math.round(lab.now() / 1000)} of ${overMs / 1000} s`);
+  }
+  for (const { at, node, event, cause, to = '' } of lab.journal())
+    if (at > 0 && (event === 'alarm-raised' || /^(down|lost)/.test(to)))
+      findings.add(`${node}: ${event} ${to} (${cause})`);
+  return [...findings];
+}
+
+async function measure(
+  names: readonly string[],
+  timing: string,
+  overS: number,
+  log: (line: string) => void,
+): Promise<BenchResult> {
+  const lab = new NamespacesLab();
+  activeLabs.add(lab);
+  try {
+    await lab.build(monitorNetwork(names, timing));
+    for (const name of names) await lab.startDaemon(name);
+    lab.begin();
+    await waitUntilHealthy(lab, names);
+    log(`${names.length} nodes are healthy`);
+    await sleep(SETTLE_MS);
+    const pids = names.map((name) => daemonIn(lab.namespaceOf(name)));
+    lab.begin();
+    const before = pids.map(readCounters);
+    const missed = await watch(lab, names, overS * 1000, log);
+    const [after, passedS] = [pids.map(readCounters), lab.now() / 1000];
+    const rates = (key: keyof Counters, scale = 1): number[] =>
+      after.map((it, i) => (scale * (it[key] - before[i]![key])) / passedS);
+    const perNode = {
+      'CPU (% of a core)': rates('cpuS', 100),
+      'memory (MB)': pids.map(rssMb),
+      'frames sent a second': rates('sent'),
+      'frames received a second': rates('received'),
+      'kbit sent a second': rates('sentBytes', 8 / 1000),
+    };
+    const rows = Object.entries(perNode).map(([name, values]) => [
+      name,
+      (values.reduce((sum, value) => sum + value) / values.length).toFixed(1),
+      Math.max(...values).toFixed(1),
+    ]);
+    const title = `${names.length} nodes with two interfaces and timing ${timing}, over ${overS} s: ${missed.length} false findings`;
+    const text = ['', title, '', ...formatBenchTable([['each node', 'mean', 'most'], ...rows])];
+    return { figures: { nodes: names.length, timing, overS, perNode }, text, missed };
+  } finally {
+    await destroyLab(lab);
+  }
+}
+
+export const linkMonitorBench: Bench = {
+  usage: `[--nodes 16] [--over 600] [--timing ${Object.keys(TIMING_PROFILES).join('|')}] [--json]`,
+  run(args, log) {
+    const options = parseBenchOptions(args, OPTIONS);
+    const names = Array.from({ length: parseCountOption('nodes', options.nodes, 16) }, (_, i) => `n${i + 1}`);
+    const [timing] = parseChoiceOption('timing', options.timing ?? 'default', Object.keys(TIMING_PROFILES));
+    return measure(names, timing!, parseCountOption('over', options.over, 600), log);
+  },
+};
