@@ -95,16 +95,7 @@ export function describeTable({ rows }: PathTable): { paths: PathQualityStatus[]
   };
 }
 
-function describeRow({
-  from,
-  to,
-  state,
-  total,
-  lossRatio,
-  roundTripMs,
-  jitterMs,
-  latest,
-}: PathRow): PathQualityStatus {
+function describeRow({ from, to, state, total, lossRatio, roundTripMs, jitterMs, latest }: PathRow): PathQualityStatus {
   return {
     from,
     to,
