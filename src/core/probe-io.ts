@@ -1,5 +1,8 @@
 /** Defines the actions and inputs of the reachability probes, which test a package as its clients use it. */
 
+/** By default, Linux assigns a port from this number on to a socket that does not ask for a particular one. */
+export const EPHEMERAL_PORT_MIN = 32_768;
+
 /** One port of a virtual IP. The address is in canonical form. */
 export interface ServicePort {
   address: string;
@@ -30,9 +33,10 @@ export type ProbeAction =
   /**
    * Replaces what `clients-counted` reports. Clients are counted on `addresses`, the virtual IPs that are active on
    * this node, unless their source is in `ignored`. Listeners are reported for all `ports`, which are in order of
-   * importance. Another port of these addresses is reported for a minute after it has answered a client.
+   * importance. Another port of these addresses is reported for a minute after it has answered a client. With
+   * `reportsProbed`, the readings also name the ports at which an attempt from an ignored source has arrived.
    */
-  | { kind: 'watch-clients'; addresses: string[]; ports: ServicePort[]; ignored: string[] }
+  | { kind: 'watch-clients'; addresses: string[]; ports: ServicePort[]; ignored: string[]; reportsProbed?: true }
   /**
    * Sends an echo request from that source address. The kernel routes and filters it like a reply to a client, so `nic`
    * only gives a link-local target its scope. A reply on any interface is delivered as `ping-answered`.
@@ -44,7 +48,7 @@ export type ProbeInput =
    * Lists the ports that had traffic or whose listener has changed, and all ports after `watch-clients`. It arrives at
    * most once a second, and only with news. While `isCounting` is false, the absence of traffic means nothing.
    */
-  | { kind: 'clients-counted'; isCounting: boolean; ports: PortReading[] }
+  | { kind: 'clients-counted'; isCounting: boolean; ports: PortReading[]; probed?: ServicePort[] }
   | { kind: 'ping-answered'; source: string; target: string }
   /** Only version 0.4.0 asks for this input, which its recordings contain. It is ignored. */
   | { kind: 'handshakes-watched'; id: number; requested: boolean; accepted: boolean };

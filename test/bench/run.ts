@@ -12,6 +12,8 @@ import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
+import { unitCrashBench } from './unit-crash.js';
+import { dnsBench } from './dns.js';
 import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
@@ -23,6 +25,7 @@ import { interfaceFailoverBench } from './local-switch.js';
 import { keepalivedImportBench } from './keepalived-import.js';
 import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
+import { nfsBench } from './nfs.js';
 import { outagesBench } from './outages-bench.js';
 import { programsBench } from './programs.js';
 import { quorumsBench } from './quorums.js';
@@ -49,7 +52,9 @@ const BENCHES: Record<string, Bench> = {
   'link-history': linkHistoryBench,
   'link-monitor': linkMonitorBench,
   crash: crashBench,
+  'unit-crash': unitCrashBench,
   moves: movesBench,
+  dns: dnsBench,
   routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,
@@ -60,6 +65,7 @@ const BENCHES: Record<string, Bench> = {
   console: webConsoleBench,
   programs: programsBench,
   storage: storageBench,
+  nfs: nfsBench,
   mac: macBench,
   gate: gateBench,
   latency: latencyBench,

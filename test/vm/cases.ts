@@ -1,10 +1,12 @@
 /** Lists all virtual machine test cases, with the fast ones first. */
 import { CARRIER_CASE } from './carrier-case.js';
-import type { VmCase } from './case.js';
+import type { RecipeCase, VmCase } from './case.js';
 import { DRBD_CASE } from './drbd-case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
 import { LAG_CASES } from './lag-case.js';
+import { NFS_CASES } from './recipe/nfs-cases.js';
+import { POSTGRESQL_CASE } from './recipe/postgresql-case.js';
 import { WATCHDOG_CASE } from './watchdog-case.js';
 
 const boot: VmCase = {
@@ -27,7 +29,7 @@ const boot: VmCase = {
   },
 };
 
-export const VM_CASES: readonly VmCase[] = [
+export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   boot,
   ...LAG_CASES,
   CARRIER_CASE,
@@ -35,6 +37,8 @@ export const VM_CASES: readonly VmCase[] = [
   FREEZE_CASE,
   ...GATE_CASES,
   DRBD_CASE,
+  ...NFS_CASES,
+  POSTGRESQL_CASE,
 ];
 
 /** The names that `npm run test:vm` accepts. */

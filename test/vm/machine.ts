@@ -2,7 +2,7 @@
  * One virtual machine on an emulated processor. It boots from the image and takes commands over a serial port. The QEMU
  * monitor freezes it and unplugs its NICs.
  *
- *     run(command) ──▶ virtio-serial ──▶ guest/init ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
+ *     run(command) ──▶ virtio-serial ──▶ guest/command-loop ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,7 +28,10 @@ const INSTRUCTION_CLOCK = ['-icount', 'shift=0,sleep=off', '-append', KERNEL_OPT
  * A machine with NICs must keep pace with its peers on the host. It uses only clocks whose rate the emulation can tell
  * it, because a guest that calibrates the others on a busy host is far off.
  */
-const HOST_CLOCK = ['-append', `${KERNEL_OPTIONS} clocksource=hpet tsc=unstable noapictimer no_timer_check`];
+function hostClock(counterKhz?: number): string[] {
+  const source = counterKhz ? `tsc_early_khz=${counterKhz} tsc=reliable` : 'clocksource=hpet tsc=unstable';
+  return ['-append', `${KERNEL_OPTIONS} ${source} noapictimer no_timer_check`];
+}
 const END = /\x01(\d+)\n$/; // eslint-disable-line no-control-regex -- the guest marks the end of an answer so
 
 export interface VirtualMachineOptions {
@@ -38,8 +41,12 @@ export interface VirtualMachineOptions {
   folder: string;
   name: string;
   memoryMb?: number;
+  /** The rate of the host's time stamp counter. A guest with NICs then uses that clock, which is faster to read. */
+  counterKhz?: number | undefined;
   /** The QEMU arguments that create the machine's NICs. */
   cards?: readonly string[];
+  /** The raw images of the machine's disks, /dev/vda first. Several machines can use one image at the same time. */
+  disks?: readonly string[];
   /** The network namespace in which QEMU runs, so that it can use the tap devices there. */
   namespace?: string;
 }
@@ -93,7 +100,7 @@ export class VirtualMachine {
       return new VirtualMachine(name, child, await QemuMonitor.open(monitor), socket, ready);
     } catch (error) {
       child.kill('SIGKILL');
-      throw new Error(`${name} does not boot: ${(error as Error).message}\n${consoleTail}`);
+      throw new Error(`${name} does not boot: ${(error as Error).message}\n${consoleTail}`, { cause: error });
     }
   }
 
@@ -122,7 +129,7 @@ export class VirtualMachine {
     for (;;) {
       const end = END.exec(this.#output);
       if (end) return { code: Number(end[1]), text: this.#output.slice(0, end.index).replaceAll('\r\n', '\n') };
-      if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`${this.name} is gone`);
+      if (!this.isOn) throw new Error(`${this.name} is gone`);
       if (performance.now() > until)
         throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#output}`);
       await once(this.#port, 'data', { signal: AbortSignal.timeout(1000) }).catch(() => {});
@@ -134,10 +141,15 @@ export class VirtualMachine {
     return this.#monitor.do(command, given);
   }
 
+  /** Whether QEMU is running. It ends when the guest shuts down or reboots. */
+  get isOn(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
   async end(): Promise<void> {
     this.#monitor.close();
     this.#port.destroy();
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
+    if (!this.isOn) return;
     const gone = new Promise((resolve) => this.#child.once('exit', resolve));
     this.#child.kill('SIGKILL');
     await gone;
@@ -145,7 +157,7 @@ export class VirtualMachine {
 }
 
 function qemuArguments(
-  { kernel, image, cards = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
+  { kernel, image, cards = [], disks = [], memoryMb = 1280, counterKhz, namespace }: VirtualMachineOptions,
   port: string,
   monitor: string,
 ): string[] {
@@ -154,12 +166,13 @@ function qemuArguments(
     ...[hostProgram('qemu-system-x86_64'), '-accel', 'tcg', '-smp', '1', '-m', String(memoryMb)],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],
     ...['-kernel', kernel.vmlinuz, '-initrd', image],
-    ...(cards.length === 0 ? INSTRUCTION_CLOCK : HOST_CLOCK),
+    ...(cards.length === 0 ? INSTRUCTION_CLOCK : hostClock(counterKhz)),
     ...['-device', 'virtio-serial-pci', '-chardev', `socket,id=port,path=${port},server=on,wait=on`],
     ...['-device', 'virtserialport,chardev=port,name=baton'],
     ...['-object', 'rng-random,id=rng,filename=/dev/urandom', '-device', 'virtio-rng-pci,rng=rng'],
     ...['-qmp', `unix:${monitor},server=on,wait=off`],
     ...cards,
+    ...disks.flatMap((disk) => ['-drive', `file=${disk},if=virtio,format=raw,cache=unsafe,file.locking=off`]),
   ];
 }
 

@@ -4,7 +4,13 @@
  */
 import { nextBackOffMs } from '../../../src/core/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
-import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../../src/core/probe-io.js';
+import {
+  EPHEMERAL_PORT_MIN,
+  type PortReading,
+  type ProbeAction,
+  type ProbeInput,
+  type ServicePort,
+} from '../../../src/core/probe-io.js';
 import { monotonicMs } from '../wake-timer.js';
 import { isListening, readListeners, type Listeners } from './listeners.js';
 import { decodePortKey, encodePortKey, type PortKey } from './port-key.js';
@@ -22,8 +28,6 @@ const RETRY_MAX_MS: Ms = 600_000;
 const REQUESTED_MAX = 4096;
 /** The limits of the ports that are counted without a request, which cannot displace the requested ones. */
 const DISCOVERED = { max: 256, perAddress: 16, forMs: 60_000 };
-/** Without a listener, a port from this number on probably belongs to an outgoing connection. */
-const EPHEMERAL_PORT_MIN = 32_768;
 
 interface WatchedPort {
   port: ServicePort;
@@ -47,6 +51,8 @@ export class ClientWatcher {
   #listeners: Listeners = {};
   #listenersAt: Ms = -Infinity;
   #requestedAt: Ms = 0;
+  /** The time from which the attempts of other nodes are reported, or null if they are not. */
+  #probedSince: Ms | null = null;
   #isWritten = false;
   #isModuleLoaded = false;
   #isCounting = false;
@@ -61,6 +67,7 @@ export class ClientWatcher {
 
   watch(action: WatchAction): void {
     this.#request = action;
+    this.#probedSince = action.reportsProbed ? (this.#probedSince ?? monotonicMs()) : null;
     this.#timer ??= setInterval(() => void this.#readUnlessBusy(), READING_MS);
   }
 
@@ -95,9 +102,17 @@ export class ClientWatcher {
     }
     if (hasListeners) this.#discover(unwatched);
     const isCounting = counted !== null;
-    const hasNews = request !== null || ports.length > 0 || isCounting !== this.#isCounting;
+    const probed = isCounting ? await this.#readProbed() : [];
+    const hasNews = request !== null || ports.length + probed.length > 0 || isCounting !== this.#isCounting;
     this.#isCounting = isCounting;
-    if (hasNews) this.#take({ kind: 'clients-counted', isCounting, ports });
+    if (hasNews) this.#take({ kind: 'clients-counted', isCounting, ports, ...(probed.length > 0 && { probed }) });
+  }
+
+  async #readProbed(): Promise<ServicePort[]> {
+    if (this.#probedSince === null) return [];
+    // The next reading of the counters meets the same error, and reports it.
+    const keys = await this.#reader!.readProbed(this.#probedSince).catch(() => []);
+    return keys.map(decodePortKey);
   }
 
   #adopt({ addresses, ports, ignored }: WatchAction): void {
@@ -190,6 +205,7 @@ export class ClientWatcher {
       }
     }
     for (const port of unwatched) {
+      // Without a listener, such a port probably belongs to an outgoing connection.
       if (port.port >= EPHEMERAL_PORT_MIN && isListening(this.#listeners, port) !== true) continue;
       const ofAddress = discovered.filter((address) => address === port.address).length;
       if (discovered.length >= DISCOVERED.max || ofAddress >= DISCOVERED.perAddress) continue;

@@ -2,6 +2,7 @@
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnChecksThatPassOnReplicas } from './check-rules.js';
+import { findDnsWarnings } from './dns-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
 import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
@@ -10,6 +11,8 @@ import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
 import { isRoutedNet } from '../../core/routed.js';
+import { findNfsWarnings } from './nfs-rules.js';
+import { warnStorageOrder } from './storage-order.js';
 import { findStorageWarnings } from './storage-rules.js';
 import { checkPackageCount } from './size-limits.js';
 
@@ -214,7 +217,10 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),
+    ...warnStorageOrder(cluster),
+    ...findNfsWarnings(cluster),
     ...warnChecksThatPassOnReplicas(cluster),
+    ...findDnsWarnings(cluster),
     ...warnUnusableDrains(cluster),
     ...warnUnusedFailbackDelays(cluster),
   ];
