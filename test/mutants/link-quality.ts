@@ -25,6 +25,39 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     seed: 3,
   },
   {
+    name: 'likeliest-place-only',
+    plants: 'the locator names only the likeliest place, although others explain the same paths',
+    edits: [
+      {
+        file: 'src/core/health/quality/locate.ts',
+        find: 'rivals.map(({ place }) => place)',
+        replace: 'rivals.flatMap(() => [])',
+      },
+    ],
+    caughtBy: ['S26'],
+    aim: 'faulty-paths',
+    seed: 3,
+  },
+  {
+    name: 'ping-limit-blamed',
+    plants: 'the pings that a router refuses because of its rate limit count as loss',
+    edits: [
+      {
+        file: 'src/core/health/target-loss.ts',
+        find: 'if (test.score >= SCORE.proven && isAboveThreshold)',
+        replace: 'if (echo.lost > 0)',
+      },
+      {
+        file: 'src/core/health/target-loss.ts',
+        find: 'const isLimited = !routed &&',
+        replace: 'const isLimited = false &&',
+      },
+    ],
+    caughtBy: ['S26'],
+    aim: 'faulty-paths',
+    seed: 2,
+  },
+  {
     name: 'lossy-interface-kept',
     plants: 'a lossy interface is blamed, but keeps its addresses beside a clean standby',
     edits: [
