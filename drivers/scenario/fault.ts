@@ -30,7 +30,10 @@ const address = requiredArg('address', anyStringParser('the address'));
 const bridge = requiredArg('switch', anyStringParser('the switch'));
 const trunk = requiredArg('trunk', anyStringParser('the trunk (such as left-right)'));
 /** If both are omitted, the fault affects every cable. */
-const cableOrTrunk = [optionalArg('at', parseNicRef, { form: /\./ }), optionalArg('trunk', trunk.read, { form: /-/ })] as const;
+const cableOrTrunk = [
+  optionalArg('at', parseNicRef, { form: /\./ }),
+  optionalArg('trunk', trunk.read, { form: /-/ }),
+] as const;
 const device = requiredArg('device', anyStringParser('the fence device'));
 const pack = requiredArg('package', anyStringParser('the package'));
 const command = requiredArg('command', oneOf('start', 'halt', 'monitor'));

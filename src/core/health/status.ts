@@ -63,7 +63,10 @@ export function status(env: NodeEnvironment, state: HealthState, now: Ms): Healt
 
 export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms): PathTableStatus {
   const nets = Object.values(state.nets);
-  return { now, nets: nets.map((net) => ({ name: net.name, quality: describeTable(buildPathTable({ env, state, now }, net)) })) };
+  return {
+    now,
+    nets: nets.map((net) => ({ name: net.name, quality: describeTable(buildPathTable({ env, state, now }, net)) })),
+  };
 }
 
 /**

@@ -40,6 +40,8 @@ const TELEPHONE_CAPABILITY = 0x20;
 /** The start of the LLDP-MED capabilities (ANSI/TIA-1057), which end with the device type. Types 1 to 3 are endpoints. */
 const MED = { prefix: '0012bb01', deviceTypeAt: 6, endpointTypes: [1, 2, 3] };
 
+/** The state machine is compiled without the types of Node.js, but this class is pure. */
+declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
 const UTF8 = new TextDecoder();
 
 export interface LldpAdvertisement {

@@ -44,8 +44,9 @@ test('the alarms about the default route and the clock have no words about failo
   const lab = await startSimulatedCluster(monitorScenario({}, HOSTS));
   const [cluster, status] = [lab.clusterOf('h1'), (await lab.status('h1'))!];
   const place = { cluster, self: cluster.nodes[0]! };
+  const route = { address: undefined, family: 4, via: ['10.77.0.254'], isLost: true };
   const words = {
-    'no-way-out': alarmWords('no-way-out', { family: 4, via: ['10.77.0.254'], isLost: true }, place),
+    'no-way-out': alarmWords('no-way-out', route, place),
     'clock-rate': alarmWords('clock-rate', { node: 'h2', leastPpm: 3000, mostPpm: 4000, limitPpm: 2000 }, place),
   };
   for (const [what, text] of Object.entries(words)) {
