@@ -582,10 +582,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   async destroy(): Promise<void> {
     this.#ending.abort();
     const daemons = [...this.#daemons.values()].map((daemon) => daemon.end('SIGKILL'));
-    const probers = [
-      ...[...this.#probers, ...this.#receivers.values()],
-      ...[...this.#watchers, ...this.#recorders.values()],
-    ].map((prober) => prober.stop());
+    const running = [...this.#probers, ...this.#receivers.values(), ...this.#watchers, ...this.#recorders.values()];
+    const probers = running.map((prober) => prober.stop());
     await Promise.allSettled([...daemons, ...probers, this.#ports?.stop(), this.#arbiter?.stop(), this.#line?.stop()]);
     await this.#services?.stop();
     await Promise.allSettled(this.#disks.map((disk) => disk.stop()));

@@ -21,7 +21,10 @@ export interface PathQualityStatus {
   lost: number;
   /** The fraction of the probes that were lost in the last 30 s, or since the loss began. */
   lossRatio: number;
-  /** These are absent until a round trip has been measured, and while the path is dead. The first two are moving averages. */
+  /**
+   * These are absent until a round trip has been measured, and while the path is dead. The first two are moving averages,
+   * except that a slow path has its latest round trip.
+   */
   roundTripMs?: Ms;
   jitterMs?: Ms;
   lastRoundTripMs?: Ms;

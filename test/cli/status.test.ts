@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { packageDetailText, heartbeatPathTable, peerDetailText } from '../../src/render/text/cluster-text.js';
 import { eventText, evidenceText } from '../../src/render/text/events-text.js';
-import { withDeadPaths } from '../../src/client/released-paths.js';
+import { withDeadPaths } from '../../src/render/text/released-paths.js';
 import { connectivityByNetwork } from '../../src/render/text/connectivity.js';
 import { linksText } from '../../src/render/text/links-text.js';
 import { connectivityMatrixText } from '../../src/render/text/matrix-text.js';

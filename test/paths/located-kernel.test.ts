@@ -1,7 +1,7 @@
 /** Runs the cells with real daemons and LLDP, and checks that the status, the matrix, the history and the console agree. */
-import { execFile } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { promisify } from 'node:util';
+import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { parseFault } from '../../drivers/scenario/fault.js';
@@ -63,29 +63,16 @@ async function readJson<Answer>(lab: NamespacesLab, ...command: string[]): Promi
 }
 
 /** Returns the first update that a browser would receive. */
-async function readConsole(lab: NamespacesLab): Promise<LiveUpdate['regions']> {
-  const { watch } = await readJson<{ watch: { token: string } }>(lab, 'console');
-  const curl = [
-    'curl',
-    '-sN',
-    '--noproxy',
-    '*',
-    '--max-time',
-    '2',
-    '-H',
-    `authorization: Bearer ${watch.token}`,
-    '-d',
-    '{"name":""}',
-  ];
-  // curl fails at its time limit, because the stream has no end.
-  const { stdout } = await promisify(execFile)('ip', [
-    'netns',
-    'exec',
-    lab.namespaceOf(OBSERVER),
-    ...curl,
-    `http://${CONSOLE}/live`,
-  ]).catch((error: { stdout: string }) => error);
-  return (JSON.parse(stdout.split('\n')[0]!) as LiveUpdate).regions;
+async function readConsole(lab: NamespacesLab, token: string): Promise<LiveUpdate['regions']> {
+  const request = ['-H', `authorization: Bearer ${token}`, '-d', '{"name":""}', `http://${CONSOLE}/live`];
+  const command = ['curl', '-sN', '--noproxy', '*', '--max-time', '20', ...request];
+  const curl = spawn('ip', ['netns', 'exec', lab.namespaceOf(OBSERVER), ...command]);
+  try {
+    for await (const line of createInterface(curl.stdout)) return (JSON.parse(line) as LiveUpdate).regions;
+    throw new Error('the console sent no update');
+  } finally {
+    curl.kill();
+  }
 }
 
 /** Expects that there are such paths, and that all of them cross the faulty part. */
@@ -134,8 +121,9 @@ async function checkCell(cell: Cell): Promise<void> {
     expectOnlyAffected(cell, recorded);
   }, SOON);
 
+  const { watch } = await readJson<{ watch: { token: string } }>(lab, 'console');
   await vi.waitFor(async () => {
-    const { drawing = '', hearing = '' } = await readConsole(lab);
+    const { drawing = '', hearing = '' } = await readConsole(lab, watch.token);
     expect(/class="culprit".*/s.exec(drawing)?.[0]).toMatch(cell.mention);
     const cells = hearing.matchAll(new RegExp(`<td class="${cell.state}" title="(\\S+) → ([\\w/.]+)`, 'g'));
     expectOnlyAffected(

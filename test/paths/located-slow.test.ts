@@ -2,8 +2,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { liveView } from '../../src/companion/console/view/live.js';
 import type { LinkFaultStatus } from '../../src/core/link-status.js';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
+import { snapshotOf } from '../companion/console/simulated-page.js';
 import {
   CELLS,
   HOSTS,
@@ -53,6 +55,8 @@ async function checkCell(cell: Cell): Promise<void> {
   }
   const seen = { faults: await faultsOn(lab, OBSERVER), problems: await problemsOn(lab, OBSERVER) };
   expect(await isReported(), JSON.stringify(seen)).toBe(true);
+  const { regions } = liveView(snapshotOf(lab.clusterOf(OBSERVER), (await lab.status(OBSERVER))!), false, []);
+  expect(/class="culprit".*/s.exec(regions.drawing)?.[0]).toMatch(cell.mention);
 }
 
 for (const cell of CELLS)

@@ -4,7 +4,7 @@ import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
 import type { StandbyFault } from '../status-details.js';
-import type { TargetQuality } from './target-loss.js';
+import type { TargetQuality } from './target-state.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;

@@ -3,21 +3,10 @@ import type { Ms } from '../input.js';
 import type { NicState } from './nic-state.js';
 import { limitsOf } from './quality/matrix.js';
 import type { HealthContextWithoutActions } from './state.js';
+import type { TargetLatency } from './target-state.js';
 
 const SLOW_MARGIN_MS: Ms = 50;
 const GAIN = 1 / 8;
-
-export interface TargetLatency {
-  meanMs: Ms;
-  jitterMs: Ms;
-  leastMs: Ms;
-  lastMs: Ms;
-  at: Ms;
-  /** The latest round trip of an ARP request or neighbor solicitation. */
-  probeMs: Ms;
-  /** The time since which every round trip has exceeded the limit. */
-  slowSince: Ms | null;
-}
 
 export function recordTargetRoundTrip(
   { env, now }: HealthContextWithoutActions,

@@ -20,7 +20,8 @@ import { limitsOf } from './quality/matrix.js';
 import { paceOf } from './quality/pace.js';
 import { lossRatio, sumTallies } from './quality/reception.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
-import { recordTargetRoundTrip, type TargetLatency } from './target-latency.js';
+import { recordTargetRoundTrip } from './target-latency.js';
+import type { Request, RequestKind, TargetQuality } from './target-state.js';
 
 /** One train is sent in each sample, or in every fourth once the loss is proven. */
 const TRAIN = { pings: 5, samplesWhileLossy: 4 };
@@ -41,34 +42,6 @@ const CLEAN_RUN = { min: 50, max: 1000 };
 /** Only pings are lost if the same loss would have cost this many ARP or NDP requests, and none is missing. */
 const EXPECTED_PROBE_LOSSES = 5;
 const PROBES_LOST_MIN = 2;
-
-/** `probe` is an ARP request or a neighbor solicitation. */
-type RequestKind = 'echo' | 'train' | 'probe';
-
-interface Request {
-  id: number;
-  kind: RequestKind;
-  at: Ms;
-  isAnswered: boolean;
-}
-
-export interface TargetQuality {
-  nextId: number;
-  /** The requests whose time to be answered has not yet passed, oldest first. */
-  open: Request[];
-  /** The closed requests of the evidence window, in slices of time. */
-  slices: { at: Ms; echo: Tally; probe: Tally }[];
-  /** It counts a request as lost only while the loss is proven or the target is silent. */
-  total: Tally;
-  /** The number of closed requests in a row that were not answered. */
-  lostRun: number;
-  /** The start times of the last two such runs. */
-  lossesAt: Ms[];
-  /** It continues while `lossy` is set. `cleanRun` counts the answers since the last loss. */
-  test: { since: Ms; trainDueAt: Ms; score: number; lossy: { ratio: number; cleanRun: number } | null } | null;
-  pause: { until: Ms; forMs: Ms };
-  latency: TargetLatency | null;
-}
 
 /** One ping target as seen from one NIC. */
 interface Path {

@@ -91,6 +91,13 @@ function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: A
       return causesOfSilence(status, subject);
     case 'link-degraded':
       return lossFaultOf(status, `${status.node}/${subject}`)?.kind === 'switch' ? ['alarm path-degraded'] : [];
+    case 'path-degraded': {
+      // A silent ping target is usually the default router.
+      const faults = status.nets.find(({ name }) => name === about.net)?.quality?.faults ?? [];
+      return faults.length === 1 && faults[0]!.kind === 'target' && faults[0]!.state === 'dead'
+        ? ['alarm no-way-out']
+        : [];
+    }
     case 'path-down':
       return causesOfPathFailure(status, peer, subject);
     case 'rerouted': {

@@ -5,13 +5,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
-import { withDeadPaths } from '../../client/released-paths.js';
 import { isReleasedVersion } from '../../client/released-status.js';
 import type { Cluster, Timing } from '../../config/cluster.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import type { Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { connectivityByNetwork, type NetworkConnectivity } from './connectivity.js';
+import { withDeadPaths } from './released-paths.js';
 
 /**
  * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal

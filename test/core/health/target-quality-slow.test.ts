@@ -104,6 +104,15 @@ describe('a router that limits its replies', () => {
     expect(site.row()).toMatchObject({ lossRatio: 0, total: { lost: 0 } });
   });
 
+  it('raises no alarm on a node that gets no replies, because another node uses them all up', () => {
+    const site = new Site();
+    site.drops = site.limit(9, 1);
+    site.run(30_000);
+    const hosts = Object.values(site.hosts);
+    expect(hosts.some(({ state }) => state.nics['eth0']!.targets['10.77.0.254']!.quality!.total.lost > 0)).toBe(true);
+    expect(hosts.flatMap((host) => host.events('alarm-raised'))).toEqual([]);
+  });
+
   it('is not lossy if it skips pings at random, but answers ARP', () => {
     const site = new Site();
     const isSkipped = randomLoss(0.3);

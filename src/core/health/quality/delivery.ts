@@ -45,9 +45,9 @@ interface Arrivals {
 interface Survey extends HealthContextWithoutActions {
   net: NetState;
   /** Why each NIC is down, according to its own node. */
-  downs: Map<string, HealthReason | undefined>;
+  downs: ReadonlyMap<string, HealthReason | undefined>;
   /** When a heartbeat last passed through each NIC whose heartbeat path works. */
-  heartbeatsAt: Map<string, Ms>;
+  heartbeatsAt: ReadonlyMap<string, Ms>;
   /** It is set while an operator has every NIC poll. */
   fullPolling: ConnectivityMatrix | null;
 }
@@ -98,7 +98,7 @@ const reportIndexes = memoizeByObject(
 );
 
 function findDownNics({ env, state }: HealthContextWithoutActions, net: NetState): Survey['downs'] {
-  const downs: Survey['downs'] = new Map();
+  const downs = new Map<string, HealthReason | undefined>();
   for (const name of net.nics) {
     const { key, verdict } = state.nics[name]!;
     if (verdict.health === 'down') downs.set(key, verdict.reason);
@@ -113,7 +113,7 @@ function findDownNics({ env, state }: HealthContextWithoutActions, net: NetState
 }
 
 function findHeartbeatNics({ state }: HealthContextWithoutActions, net: NetState): Survey['heartbeatsAt'] {
-  const times: Survey['heartbeatsAt'] = new Map();
+  const times = new Map<string, Ms>();
   for (const { peer, nic, heardAt, state: is } of Object.values(state.paths)) {
     if (is !== 'up' || !net.nics.includes(nic)) continue;
     const theirs = net.members.filter(({ node }) => node === peer);

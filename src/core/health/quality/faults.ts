@@ -1,8 +1,10 @@
 /** Gives the locator the evidence of the table of paths, once each for dead, lossy and slow paths. */
 import type { Ms } from '../../input.js';
 import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../link-status.js';
+import { targetsOnBridgedNet } from '../bridged.js';
 import type { NetState } from '../nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
+import { targetAnswersElsewhere } from '../target.js';
 import { listAttachments } from './attachments.js';
 import { CLEAR_FACTOR } from './blame.js';
 import { locateFaults, type Explanation } from './locate.js';
@@ -32,7 +34,7 @@ export function explainTable(context: HealthContextWithoutActions, net: NetState
   };
   const proven = context.state.quality?.nets[net.name]?.faults ?? [];
   return [
-    ...explainDeadPaths(context, table, layout).map((it) => describeFault(it, 'dead')),
+    ...explainDeadPaths(context, net, table, layout).map((it) => describeFault(it, 'dead')),
     ...explainLossyPaths(table, layout, proven).map((it) => describeFault(it, 'lossy')),
     ...explainSlowPaths(table, layout).map((it) => describeFault(it, 'slow')),
   ];
@@ -54,6 +56,7 @@ function describeFault({ place, explains, alternatives }: Explanation, state: Fa
 /** A path vouches for its parts only if it has delivered a frame since the latest fault began. */
 function explainDeadPaths(
   context: HealthContextWithoutActions,
+  net: NetState,
   { rows, deliveries }: PathTable,
   layout: Layout,
 ): Explanation[] {
@@ -71,7 +74,17 @@ function explainDeadPaths(
   for (const { node, health, heardAt } of Object.values(state.peers))
     if (health !== 'left' && (health !== 'alive' || now - heardAt > 3 * Math.max(pollMs, heartbeatMs)))
       silentSince[node] = heardAt;
-  return locateFaults({ faulty, working, unplugged: deliveries.unplugged, silentSince }, layout);
+  const answering = targetsAnsweringElsewhere(context, net);
+  return locateFaults({ faulty, working, unplugged: deliveries.unplugged, silentSince, answering }, layout);
+}
+
+/** Other nodes can use up a router's rate limit. They report only that some target answers, so a second target hides which. */
+function targetsAnsweringElsewhere(context: HealthContextWithoutActions, net: NetState): string[] {
+  const { env, state } = context;
+  const targets = net.members.flatMap(({ node }) => targetsOnBridgedNet(env, node, net.name));
+  const addresses = [...new Set(targets.map(({ address }) => address))];
+  const isAnswering = net.nics.every((name) => targetAnswersElsewhere(context, net, state.nics[name]!));
+  return addresses.length === 1 && isAnswering ? addresses : [];
 }
 
 /** A round trip takes both directions, and so does a delay. Paths become slow one by one, so all long ones count together. */

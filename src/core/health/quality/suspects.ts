@@ -21,6 +21,8 @@ export interface Evidence {
   unplugged?: readonly string[];
   /** When the last heartbeat came from each node that sends none. */
   silentSince?: Readonly<Record<string, Ms>>;
+  /** The ping targets that answer other nodes, whose paths to them are not in this node's table. */
+  answering?: readonly string[];
 }
 
 export interface Layout {
@@ -94,7 +96,7 @@ function suspectNetwork(evidence: Evidence, layout: Layout): Suspect[] {
 function suspectTargets(evidence: Evidence): Suspect[] {
   const paths = pluggedPaths(evidence).filter(isToTarget);
   return unique(paths.map(({ to }) => to))
-    .filter((target) => !evidence.working.some(({ to }) => to === target))
+    .filter((target) => !evidence.answering?.includes(target) && !evidence.working.some(({ to }) => to === target))
     .map((target) => ({ place: { kind: 'target', target }, explains: paths.filter(({ to }) => to === target) }));
 }
 

@@ -103,6 +103,8 @@ function describeRow({ from, to, state, total, lossRatio, roundTripMs, jitterMs,
     ...total,
     lossRatio,
     ...(roundTripMs !== null && jitterMs !== null && { roundTripMs, jitterMs }),
+    // The average would lag behind the figure in the alarm.
+    ...(state === 'slow' && latest && { roundTripMs: latest.roundTripMs }),
     ...(latest && { lastRoundTripMs: latest.roundTripMs }),
   };
 }

@@ -71,7 +71,7 @@ export const NETWORK_ALARMS = {
     per: ['net'],
     meaning:
       'Frames are lost between interfaces, or a ping target is silent or loses requests, and no single interface is to blame. The alarm names the trunk, switch or target that explains the loss, and otherwise the worst path.',
-    effect: 'Clients whose traffic takes that path have slow transfers.',
+    effect: 'Clients whose traffic takes that path have slow transfers, or none if the path is dead.',
     action:
       'Check the cables and switch ports of the place that the alarm names. To see every path, run `baton links --matrix`.',
     page: 'docs/configuring/link-quality.md',

@@ -1,9 +1,9 @@
 /** Adds the dead paths to the status of a daemon up to version 0.4.0, which reports only the poll frames that arrived. */
-import { NO_LINK } from '../core/health/quality/delivery.js';
-import { locateFaults } from '../core/health/quality/locate.js';
-import { nodeOf } from '../core/health/quality/suspects.js';
-import type { LinkFaultStatus, PathQualityStatus } from '../core/link-status.js';
-import type { NetStatus, NodeStatus } from '../core/status.js';
+import { NO_LINK } from '../../core/health/quality/delivery.js';
+import { locateFaults } from '../../core/health/quality/locate.js';
+import { nodeOf } from '../../core/health/quality/suspects.js';
+import type { LinkFaultStatus, PathQualityStatus } from '../../core/link-status.js';
+import type { NetStatus, NodeStatus } from '../../core/status.js';
 
 /** Every NIC must have been polling for a whole window. `nics` lists all NICs of the network. */
 export function withDeadPaths(status: NodeStatus, net: NetStatus, nics: readonly string[]): NetStatus {
