@@ -17,7 +17,7 @@ const HOSTS = { 'sw-a': ['h1', 'h2'], 'sw-b': ['h3'] };
 test.each([
   ['cut h1.eth0', 'eth0 on h1 is down'],
   ['loss 10% h1.eth0 out', 'eth0 on h1 loses'],
-  ['loss 20% a-b', 'path loses frames'],
+  ['loss 20% client.eth0', 'path loses frames'],
   ['power-off h3', 'h3 is offline'],
 ])('after "%s", the console of a link monitor has no words about failover', async (fault, problem) => {
   const lab = await startSimulatedCluster(monitorScenario({}, HOSTS));
