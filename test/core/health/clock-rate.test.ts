@@ -43,7 +43,8 @@ class End {
   }
 
   context(now: Ms): HealthContext {
-    return { env: { wording: ENGLISH }, state: this.state, now, out: this.out } as HealthContext;
+    const env = { wording: ENGLISH, cluster: { packages: [{ name: 'web' }] } };
+    return { env, state: this.state, now, out: this.out } as HealthContext;
   }
 
   drift(world: Ms, ppm: number): void {
