@@ -12,7 +12,6 @@ export function recordTargetRoundTrip(
   { env, now }: HealthContextWithoutActions,
   nic: NicState,
   known: TargetLatency | null,
-  kind: 'echo' | 'probe',
   roundTripMs: Ms,
 ): TargetLatency {
   const { meanMs = roundTripMs, jitterMs = 0, leastMs = roundTripMs, lastMs = roundTripMs } = known ?? {};
@@ -24,7 +23,6 @@ export function recordTargetRoundTrip(
     leastMs: Math.min(leastMs, roundTripMs),
     lastMs: roundTripMs,
     at: now,
-    probeMs: kind === 'probe' ? roundTripMs : (known?.probeMs ?? 0),
     slowSince: roundTripMs > limitMs ? (known?.slowSince ?? now) : null,
   };
 }

@@ -87,12 +87,23 @@ export function measureTargetReply(
   if (!quality || !request) return false;
   request.isAnswered = true;
   if (request.kind === 'train') return true;
-  // Without a number, the reply may answer the previous request if that left less than a round trip earlier.
-  const previousAt = quality.open.findLast((it) => it.kind === kind && it.id < request.id)?.at ?? NEVER;
-  const isCertain =
-    id !== undefined || (waiting!.length === 1 && request.at - previousAt > (quality.latency?.probeMs ?? 0));
-  if (isCertain) quality.latency = recordTargetRoundTrip(context, nic, quality.latency, kind, context.now - request.at);
+  if (id !== undefined || isOnlyCandidate(context, quality, request))
+    quality.latency = recordTargetRoundTrip(context, nic, quality.latency, context.now - request.at);
   return false;
+}
+
+/**
+ * Returns whether a reply without a number can only answer this request. If a later one has been sent, the reply may be
+ * a duplicate. An earlier one is a candidate while it is unanswered, or if it left less than a round trip before.
+ */
+function isOnlyCandidate(
+  { env, now }: HealthContextWithoutActions,
+  { open, latency }: TargetQuality,
+  { id, kind, at }: Request,
+): boolean {
+  // An old round trip must not keep every later one from being measured.
+  const roundTripMs = latency !== null && now - latency.at < paceOf(env.cluster).outageMs ? latency.lastMs : 0;
+  return open.every((it) => it.kind !== kind || it.id === id || (it.isAnswered && at - it.at > roundTripMs));
 }
 
 /**
@@ -109,7 +120,10 @@ export function discardSilenceSince({ env, now }: HealthContextWithoutActions, n
 /** Returns whether the measurement needs ARP or NDP requests beside the pings, to compare the two. */
 export function needsTargetProbes({ env, now }: HealthContextWithoutActions, { quality }: PingTargetTracker): boolean {
   if (quality === undefined) return false;
-  return quality.test !== null || now - (quality.latency?.slowSince ?? now) > 2 * paceOf(env.cluster).sampleMs;
+  if (quality.test !== null) return true;
+  // A long round trip can be timed only with one request at a time.
+  const isSlow = now - (quality.latency?.slowSince ?? now) > 2 * paceOf(env.cluster).sampleMs;
+  return isSlow && !quality.open.some(({ kind }) => kind === 'probe');
 }
 
 /** Evaluates the requests whose time has passed, and sends a train if one is due. Call it after each round's requests. */

@@ -8,8 +8,6 @@ export interface TargetLatency {
   leastMs: Ms;
   lastMs: Ms;
   at: Ms;
-  /** The latest round trip of an ARP request or neighbor solicitation. */
-  probeMs: Ms;
   /** The time since which every round trip has exceeded the limit. */
   slowSince: Ms | null;
 }

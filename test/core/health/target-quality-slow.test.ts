@@ -125,7 +125,7 @@ describe('a router that limits its replies', () => {
 });
 
 describe('a slow or silent router', () => {
-  it.each([80, 160, 400])('is slow after 10 s if its link adds %i ms', (delayMs) => {
+  it.each([80, 160, 400, 430])('is slow after 10 s if its link adds %i ms', (delayMs) => {
     const site = new Site();
     site.targetDelayMs = { echo: delayMs, probe: delayMs };
     expect(site.statesDuring(9000)).not.toContain('slow');
@@ -137,9 +137,9 @@ describe('a slow or silent router', () => {
     expect(site.row().state).not.toBe('slow');
   });
 
-  it('is not slow if it delays only pings', () => {
+  it.each([120, 300])('is not slow if it delays only pings, by %i ms', (delayMs) => {
     const site = new Site();
-    site.targetDelayMs.echo = 120;
+    site.targetDelayMs.echo = delayMs;
     expect(site.statesDuring(20_000)).toEqual(['clean']);
   });
 
