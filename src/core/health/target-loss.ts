@@ -18,7 +18,7 @@ import type { NicState, PingTargetTracker } from './nic-state.js';
 import { loadLevels } from './quality/load.js';
 import { limitsOf } from './quality/matrix.js';
 import { paceOf } from './quality/pace.js';
-import { lossRatio, sumTallies } from './quality/reception.js';
+import { lossRatio, QUEUE_MS, sumTallies } from './quality/reception.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import { recordTargetRoundTrip } from './target-latency.js';
 import type { Request, RequestKind, TargetQuality } from './target-state.js';
@@ -174,7 +174,8 @@ function countRequest(
   tally.lost++;
   if (quality.lostRun++ === 0) quality.lossesAt = [...quality.lossesAt.slice(-1), at];
   if (lossy || target.isDormant) quality.total.lost++;
-  if (lossy && (kind === 'probe' || bridgedNetConfig(env, nic.net).routed)) lossy.cleanRun = 0;
+  if (lossy && (kind === 'probe' || bridgedNetConfig(env, nic.net).routed))
+    Object.assign(lossy, { lostAt: at, cleanRun: 0 });
 }
 
 function scoreTrain(train: readonly Request[]): number {
@@ -184,15 +185,18 @@ function scoreTrain(train: readonly Request[]): number {
   return firstLost === train.length - 1 ? TRAIN_SCORE.last : TRAIN_SCORE.tail;
 }
 
-/** Returns whether a full queue at the NIC explains its losses. */
+/**
+ * Returns whether a full queue may explain the NIC's losses. A router's own round trip varies too much to show a queue,
+ * but those to the other NICs show it, in whichever direction it is.
+ */
 function isCongested(context: HealthContextWithoutActions, nic: NicState): boolean {
   const { env, state, now } = context;
+  if (Object.values(loadLevels(context, nic.nic)).includes('full')) return true;
   const pairs = Object.values(state.quality?.nets[nic.net]?.nics[nic.nic]?.pairs ?? {});
-  const after = now - TEST_SAMPLES.quiet * paceOf(env.cluster).sampleMs;
-  return (
-    Object.values(loadLevels(context, nic.nic)).includes('full') ||
-    (pairs.length > 0 && pairs.every(({ reception }) => (reception?.congestedAt ?? NEVER) > after))
-  );
+  const { outageMs } = paceOf(env.cluster);
+  const timed = pairs.flatMap(({ reception: it }) => (it?.latency && now - it.at < outageMs ? it.latency : []));
+  const queued = timed.filter(({ lastMs, leastMs }) => lastMs > leastMs + QUEUE_MS);
+  return queued.length > 0 && 2 * queued.length >= timed.length;
 }
 
 /** Returns the requests since the loss began. */
@@ -232,7 +236,8 @@ function judgeTest({ env, now }: HealthContextWithoutActions, { nic, target }: P
   const isLimited = !routed && lossRatio(echo) > 3 * lossRatio(probe);
   const ratio = lossRatio(isLimited ? probe : sumTallies([echo, probe]));
   const isAboveThreshold = ratio >= limitsOf(env, nic.net).lossRatio && (routed || probe.lost >= PROBES_LOST_MIN);
-  if (test.score >= SCORE.proven && isAboveThreshold) test.lossy ??= { ratio, cleanRun: 0 };
+  if (test.score >= SCORE.proven && isAboveThreshold)
+    test.lossy ??= { ratio, lostAt: quality.lossesAt.at(-1)!, cleanRun: 0 };
   const { lossy } = test;
   if (lossy?.cleanRun === 0 && isAboveThreshold) lossy.ratio = ratio;
   const hasEnded = lossy

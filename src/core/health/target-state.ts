@@ -22,6 +22,13 @@ export interface Request {
   isAnswered: boolean;
 }
 
+interface ProvenLoss {
+  ratio: number;
+  /** The time of the last loss that no rate limit explains, and the number of answers since then. */
+  lostAt: Ms;
+  cleanRun: number;
+}
+
 export interface TargetQuality {
   nextId: number;
   /** The requests whose time to be answered has not yet passed, oldest first. */
@@ -34,8 +41,8 @@ export interface TargetQuality {
   lostRun: number;
   /** The start times of the last two such runs. */
   lossesAt: Ms[];
-  /** It continues while `lossy` is set. `cleanRun` counts the answers since the last loss. */
-  test: { since: Ms; trainDueAt: Ms; score: number; lossy: { ratio: number; cleanRun: number } | null } | null;
+  /** It continues while `lossy` is set. */
+  test: { since: Ms; trainDueAt: Ms; score: number; lossy: ProvenLoss | null } | null;
   pause: { until: Ms; forMs: Ms };
   latency: TargetLatency | null;
 }

@@ -116,12 +116,7 @@ function explainLossyPaths({ rows }: PathTable, layout: Layout, proven: readonly
     return Boolean(isKnown) && between.some((row) => working.includes(row)) && isWidespread(place);
   };
   const findings = proven.flatMap((fault) => provenSuspect(fault, lossy, layout) ?? []);
-  // A NIC's loss to other NICs explains its loss to a target, unless those others are to blame.
-  const isOthers = (row: Path, nic: string): boolean =>
-    findings.some(({ place }) => place.kind === 'interface' && place.nic !== nic && crosses(place, row));
-  const hasOwnLoss = (nic: string): boolean =>
-    lossy.some((row) => !isToTarget(row) && (row.from === nic || row.to === nic) && !isOthers(row, nic));
-  const faulty = lossy.filter((row) => !isToTarget(row) || !hasOwnLoss(row.from));
+  const faulty = lossy.filter(({ isOwnLoss }) => !isOwnLoss);
   return locateFaults({ faulty, working }, layout, (suspects) => [
     ...findings,
     ...suspects.filter((it) => it.place.kind === 'target' || hasProof(it)),

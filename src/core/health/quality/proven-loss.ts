@@ -40,6 +40,16 @@ export function listProvenLoss(
   ];
 }
 
+/** Notes which local NICs have a loss that would also cost them the replies of their ping targets. */
+export function recordOwnLoss({ state, now }: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
+  for (const name of net.nics) {
+    const { key } = state.nics[name]!;
+    const isOwn = (fault: LinkFaultStatus): boolean =>
+      fault.kind === 'interface' ? fault.nic === key : fault.kind !== 'path' || [fault.from, fault.to].includes(key);
+    if (quality.faults.some(isOwn)) quality.nics[name]!.ownLossAt = now;
+  }
+}
+
 /** Returns the trunk that an earlier test found, if it still explains every lossy path. */
 function lastingTrunk(faults: readonly LinkFaultStatus[], lossy: readonly MeasuredPath[]): [string[], string[]] | null {
   const sides = faults.find((fault) => fault.kind === 'trunk')?.sides;

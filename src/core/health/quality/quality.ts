@@ -22,7 +22,7 @@ import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
 import { buildLossMatrix } from './matrix.js';
 import { paceOf } from './pace.js';
-import { listProvenLoss } from './proven-loss.js';
+import { listProvenLoss, recordOwnLoss } from './proven-loss.js';
 import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
 import { sendProbeRound } from './sender.js';
@@ -88,6 +88,7 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
   const matrix = buildLossMatrix(context, net);
   const hasChanged = judgeLocalNics(context, net, matrix);
   quality.faults = listProvenLoss(context, net, quality, matrix);
+  recordOwnLoss(context, net, quality);
   updateLossAlarms(context, net, quality);
   updateOwnLossyNet(context, net, quality);
   // Locating a fault, and finding a better way, both take the probes of a test.

@@ -30,7 +30,7 @@ const STEADY_LOSS = { samples: 40, cleanSamples: 3 };
 /** Loss has ended if steady loss would produce the clean run that followed it with less than this probability. */
 const ENDED_LOSS_CHANCE = 1e-4;
 /** A round trip that exceeds the shortest by this much has met a queue. TCP over a lossy link builds a shorter one. */
-const QUEUE_MS: Ms = 3;
+export const QUEUE_MS: Ms = 3;
 /** Without a configured limit, a path is slow if its round trips exceed the shortest by this much. */
 const SLOW_MARGIN_MS: Ms = 50;
 /** The number of samples for which every round trip must be that long. */

@@ -66,6 +66,8 @@ export interface NicQuality {
   witness: { at: Ms; echo: Tally; probe: Tally }[];
   /** For each other NIC, the time since which a path to or from it has been lossy. */
   lossySince: Record<string, Ms>;
+  /** When such a path was last lossy without another NIC being to blame. */
+  ownLossAt?: Ms;
   blame: Partial<Record<Direction, Blame>>;
   /** When each finding that still awaits its confirmation was first made. */
   suspectedAt: Partial<Record<Direction | 'detour', Ms>>;

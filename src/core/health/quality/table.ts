@@ -18,6 +18,8 @@ export interface PathRow extends Omit<PathMeasurement, 'state'>, Partial<Pick<De
   state: PathState;
   /** The shortest round trip, if this node measures the path itself. */
   leastMs?: Ms;
+  /** Set on a lossy path to a target if the NIC's loss to other NICs explains it. That loss ends sooner after a repair. */
+  isOwnLoss?: true;
 }
 
 export interface PathTable {
@@ -78,7 +80,9 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
       const row: PathRow = { ...measured, from: nic.key, to: target, state: is, large: NOTHING, heardAt };
       if (is === 'dead') row.deadBy = heardAt + 2 * paceOf(env.cluster).sampleMs;
       if (leastMs !== null) row.leastMs = leastMs;
-      const latency = nic.targets[target]!.quality?.latency;
+      const { latency, test } = nic.targets[target]!.quality ?? {};
+      const ownLossAt = state.quality?.nets[net.name]?.nics[nic.nic]?.ownLossAt ?? NEVER;
+      if (test?.lossy && test.lossy.lostAt < ownLossAt + paceOf(env.cluster).outageMs) row.isOwnLoss = true;
       if (latency && is !== 'dead') {
         const delay = is === 'slow' ? 'slow' : latency.slowSince !== null ? 'high' : delayBelowLimit(latency, limits);
         row.latest = { delay, roundTripMs: latency.lastMs };

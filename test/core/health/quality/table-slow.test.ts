@@ -66,6 +66,21 @@ test('a trunk that is dead in one direction is not taken for a firewall', async 
   expect(problems(await status())).toEqual([expect.stringMatching(/^paths-dead .*(path-down|heartbeats-blocked)/)]);
 });
 
+test('the ping target is not blamed for the loss that it saw through a cable that has been repaired', async () => {
+  const { inject, heal, wait, quality } = await startRacks({ nodes: ['a', 'a', 'a'] });
+  await inject('loss 20% h1.eth0');
+  await wait(12);
+  await heal('loss 20% h1.eth0');
+  const seen = new Set<string>();
+  for (let i = 0; i < 40; i++) {
+    const { faults, targetPaths = [] } = await quality();
+    seen.add(`${targetPaths[0]?.state}: ${faults.map(({ kind }) => kind).join()}`);
+    await wait(0.5);
+  }
+  expect(seen).toContain('lossy: ');
+  expect([...seen].filter((it) => it.includes('target'))).toEqual([]);
+});
+
 test.each(['stop h4', 'close-port h4', 'freeze-for h1 3s', 'loss 100% h4.eth0 for 500ms'])(
   '%s leaves no path dead',
   async (fault) => {
