@@ -39,8 +39,11 @@ export function adviseOnSilence(status: NodeStatus, node: string): string | unde
   const named = faults.find((fault) => isOwnProblem(status, fault));
   if (named) return placesToCheck(named);
   const trunk = faults.find(({ kind }) => kind === 'trunk');
-  if (trunk)
-    return `${abbreviateList(silentNodesOf(trunk))} fell silent together. Check any switch or trunk that they share and their power, and run \`systemctl status batond\` there.`;
+  if (trunk) {
+    const nodes = silentNodesOf(trunk);
+    const silent = nodes.length > 1 ? abbreviateList(nodes) : `${node} and a ping target`;
+    return `${silent} fell silent together. Check any switch or trunk that they share and their power, and run \`systemctl status batond\` there.`;
+  }
   const ports = faults.flatMap(({ net }) =>
     Object.entries(status.nets.find(({ name }) => name === net)!.quality!.attachments ?? {})
       .filter(([nic]) => nodeOf(nic) === node)

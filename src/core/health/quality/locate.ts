@@ -33,7 +33,8 @@ export function locateFaults(
   return chosen.map((suspect) => {
     const shared = new Set(chosen.flatMap((other) => (other === suspect ? [] : other.explains)));
     const own = suspect.explains.filter((path) => !shared.has(path));
-    const rivals = [...suspects, ...commonNodeFailure(evidence, layout, own)].filter(({ place, explains }) => {
+    const failures = commonNodeFailure(evidence, layout, { place: suspect.place, explains: own });
+    const rivals = [...suspects, ...failures].filter(({ place, explains }) => {
       const explained = new Set(explains);
       return !isSamePlace(place, suspect.place) && own.every((path) => explained.has(path));
     });
@@ -41,11 +42,12 @@ export function locateFaults(
   });
 }
 
-/** Nodes that fall silent together may also have lost their power together. */
-function commonNodeFailure(evidence: Evidence, layout: Layout, paths: readonly Path[]): Suspect[] {
+/** Nodes that fall silent together may also have lost their power together, as may one node and a ping target. */
+function commonNodeFailure(evidence: Evidence, layout: Layout, { place, explains: paths }: Suspect): Suspect[] {
   const senders = new Set(paths.map(({ from }) => nodeOf(from)));
   const nodes = Object.keys(evidence.silentSince ?? {}).filter((node) => senders.has(node));
-  const suspect = nodes.length > 1 ? suspectNodes(evidence, layout, nodes) : null;
+  const isWithTarget = place.kind === 'trunk' && place.switches === undefined && paths.some(isToTarget);
+  const suspect = nodes.length > (isWithTarget ? 0 : 1) ? suspectNodes(evidence, layout, nodes) : null;
   // The silence of the nodes is what needs an explanation, whatever has happened to the targets.
   return suspect ? [{ ...suspect, explains: [...suspect.explains, ...paths.filter(isToTarget)] }] : [];
 }

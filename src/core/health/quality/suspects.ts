@@ -192,7 +192,7 @@ function suspectTrunks(evidence: Evidence, layout: Layout): Suspect[] {
     );
     const ends = new Set(crossing.flatMap(({ from, to }) => [from, to]));
     const far = groups.filter((group) => group !== near && group.some((nic) => ends.has(nic))).flat();
-    if (!isSide(far)) return [];
+    if (!isSide(far) && !isLostWithTarget(evidence, layout, near, far)) return [];
     const place = trunkPlace(layout, near, far, worksIn ? 0 : worksOut ? 1 : undefined);
     const affected = [...crossing, ...targetsBehind(evidence, near), ...targetsBehind(evidence, far)];
     return [{ place, explains: withCommonOnset(affected, evidence, layout) }];
@@ -207,6 +207,14 @@ function targetsBehind(evidence: Evidence, nics: readonly string[]): Path[] {
   const isReached = (target: string): boolean =>
     evidence.working.some(({ from, to }) => to === target && nics.includes(from));
   return pluggedPaths(evidence).filter((path) => isToTarget(path) && nics.includes(path.from) && !isReached(path.to));
+}
+
+/** Returns whether a node on the far side and a ping target fell silent together, which puts both behind one trunk. */
+function isLostWithTarget(evidence: Evidence, { togetherMs }: Layout, near: string[], far: string[]): boolean {
+  const onsets = far.flatMap((nic) => evidence.silentSince?.[nodeOf(nic)] ?? []);
+  return targetsBehind(evidence, near).some(({ heardAt }) =>
+    onsets.some((at) => Math.abs(heardAt! - at) <= togetherMs),
+  );
 }
 
 function suspectSwitches(evidence: Evidence, layout: Layout): Suspect[] {

@@ -58,6 +58,16 @@ test('a cut trunk is one problem, and the paths behind it are unknown', async ()
   expect([(await quality()).faults, problems(await status())]).toEqual([[], []]);
 });
 
+test('a node and the ping target that fall silent together have a common cause, even on unknown switches', async () => {
+  const { inject, wait, status, quality } = await startRacks({ nodes: ['a', 'b', 'b'], isWiringKnown: false });
+  await inject('trunk a-b');
+  await wait(8);
+  expect((await quality('h2')).faults).toMatchObject([{ kind: 'trunk', alternatives: [{ nodes: ['h1'] }] }]);
+  expect(diagnose(await status('h2'))).toMatchObject([
+    { kind: 'node-lost', action: expect.stringMatching(/^h1 and a ping target fell silent together/) as string },
+  ]);
+});
+
 test('a trunk that is dead in one direction is not taken for a firewall', async () => {
   const { inject, wait, status, quality } = await startRacks(TWO_RACKS);
   await inject('drop-trunk a-b');
