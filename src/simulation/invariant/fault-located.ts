@@ -81,7 +81,7 @@ export class FaultLocatedInvariant implements Invariant {
           .map((nic) => `${member.name}/${nic}`),
       );
       for (const fault of quality?.faults ?? []) {
-        const blamed = blamedParts(this.#lab.scenario.topology, nics, fault);
+        const blamed = blamedParts(this.#lab.scenario.topology, nics, fault, Object.keys(quality!.attachments ?? {}));
         if (blamed === null || blamed.some((part) => faulty.includes(part))) continue;
         const text = `${node} explained ${fault.state} paths by a healthy ${fault.kind} (${blamed.join(', ')})`;
         this.#facts.violated('S26', text);

@@ -69,9 +69,9 @@ function commonParts(topology: Topology, near: readonly string[], far: readonly 
 
 /**
  * Returns the parts that someone would find by checking the place. A NIC or a ping target stands for everything that only
- * its own paths cross. `nics` lists the NICs of the network.
+ * its own paths cross. `nics` lists the NICs of the network, and `placed` those whose switch has a name.
  */
-function partsAt(topology: Topology, nics: readonly string[], place: FaultPlace): NetworkPart[] {
+function partsAt(topology: Topology, nics: readonly string[], placed: readonly string[], place: FaultPlace): NetworkPart[] {
   const partsOnlyOf = (end: string): NetworkPart[] => {
     const others = nics.filter((nic) => nic !== end);
     const shared = others.flatMap((nic) => routeOf(topology, others[0]!, nic));
@@ -87,7 +87,10 @@ function partsAt(topology: Topology, nics: readonly string[], place: FaultPlace)
     case 'target': {
       const isTarget = (address: string): boolean => address.startsWith(`${place.target}/`);
       const host = Object.keys(topology.clients).find((name) => topology.clients[name]!.addresses.some(isTarget));
-      return host === undefined ? [] : partsOnlyOf(`${host}/eth0`);
+      if (host === undefined) return [];
+      const home = switchOf(topology, `${host}/eth0`);
+      const isNamed = placed.some((nic) => switchOf(topology, nic) === home);
+      return [...partsOnlyOf(`${host}/eth0`), ...(isNamed ? [] : [`switch ${home}` as const])];
     }
     case 'trunk':
       return commonParts(topology, ...place.sides);
@@ -102,8 +105,13 @@ function partsAt(topology: Topology, nics: readonly string[], place: FaultPlace)
 }
 
 /** Returns the parts at the fault's place and its alternatives, or null if the fault is not located and so blames nothing. */
-export function blamedParts(topology: Topology, nics: readonly string[], fault: LinkFaultStatus): NetworkPart[] | null {
+export function blamedParts(
+  topology: Topology,
+  nics: readonly string[],
+  fault: LinkFaultStatus,
+  placed = nics,
+): NetworkPart[] | null {
   const places = [fault, ...(fault.alternatives ?? [])];
   if (places.some(({ kind }) => kind === 'path' || kind === 'network')) return null;
-  return [...new Set(places.flatMap((place) => partsAt(topology, nics, place)))];
+  return [...new Set(places.flatMap((place) => partsAt(topology, nics, placed, place)))];
 }
