@@ -2,7 +2,7 @@
 import type { Ms } from '../input.js';
 import type { NicState } from './nic-state.js';
 import { limitsOf } from './quality/matrix.js';
-import type { HealthContextWithoutActions } from './state.js';
+import { NEVER, type HealthContextWithoutActions } from './state.js';
 import type { TargetLatency } from './target-state.js';
 
 const SLOW_MARGIN_MS: Ms = 50;
@@ -24,5 +24,6 @@ export function recordTargetRoundTrip(
     lastMs: roundTripMs,
     at: now,
     slowSince: roundTripMs > limitMs ? (known?.slowSince ?? now) : null,
+    slowAt: roundTripMs > limitMs ? now : (known?.slowAt ?? NEVER),
   };
 }

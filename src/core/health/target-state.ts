@@ -10,6 +10,8 @@ export interface TargetLatency {
   at: Ms;
   /** The time since which every round trip has exceeded the limit. */
   slowSince: Ms | null;
+  /** When one last did. */
+  slowAt: Ms;
 }
 
 /** `probe` is an ARP request or a neighbor solicitation. */

@@ -42,7 +42,7 @@ const RATES = ['idle', 'watch', 'test'] as const;
 const NO_TIME = 0xffffff;
 
 export type ProbeRate = (typeof RATES)[number];
-/** The latest round trip is `high` if it exceeds the limit, and `raised` if it is halfway there. `slow` is `high` that has lasted. */
+/** The latest round trip is `high` above the limit, and `raised` if it is halfway there or was just above. `slow` is `high` that has lasted. */
 export type DelayLevel = (typeof DELAYS)[number];
 export type NicLoadLevel = (typeof LOADS)[number];
 

@@ -35,8 +35,11 @@ export const QUEUE_MS: Ms = 3;
 const SLOW_MARGIN_MS: Ms = 50;
 /** The number of samples for which every round trip must be that long. */
 const SLOW_SAMPLES = 20;
+const RECOVERY_PROBES = 3;
 /** The gain of the moving averages, as for the jitter in RFC 3550 section 6.4.1. */
 const GAIN = 1 / 16;
+
+type Latency = NonNullable<Reception['latency']>;
 
 export interface PathLimits {
   pace: Pace;
@@ -136,6 +139,7 @@ export function recordRoundTrip(
   latency.leastMs = Math.min(latency.leastMs, roundTripMs);
   const isSlow = roundTripMs > (limits.latencyMs ?? latency.leastMs + SLOW_MARGIN_MS);
   latency.slowSince = isSlow ? (latency.slowSince ?? now) : null;
+  if (isSlow) latency.slowAt = now;
   const sample = openSample(path, now);
   sample.timed++;
   if (floorMs !== null && roundTripMs > Math.min(floorMs, latency.leastMs) + QUEUE_MS) sample.queued++;
@@ -232,12 +236,18 @@ function afterEndedLoss(samples: readonly Sample[]): readonly Sample[] {
 }
 
 /** Classifies a round trip that does not count as too long. */
-export function delayBelowLimit({ lastMs, leastMs }: { lastMs: Ms; leastMs: Ms }, limits: PathLimits): DelayLevel {
+export function delayBelowLimit(
+  { lastMs, leastMs, slowAt = NEVER }: Pick<Latency, 'lastMs' | 'leastMs' | 'slowAt'>,
+  at: Ms,
+  limits: PathLimits,
+): DelayLevel {
+  // After a repair, other paths still look slow until they have been probed and reported, so this one clears no place yet.
+  if (at - slowAt < RECOVERY_PROBES * limits.pace.idleMs) return 'raised';
   return lastMs > (leastMs + (limits.latencyMs ?? leastMs + SLOW_MARGIN_MS)) / 2 ? 'raised' : 'normal';
 }
 
-function delayLevel(latency: NonNullable<Reception['latency']>, at: Ms, limits: PathLimits): DelayLevel {
-  if (latency.slowSince === null) return delayBelowLimit(latency, limits);
+function delayLevel(latency: Latency, at: Ms, limits: PathLimits): DelayLevel {
+  if (latency.slowSince === null) return delayBelowLimit(latency, at, limits);
   return at - latency.slowSince >= SLOW_SAMPLES * limits.pace.sampleMs ? 'slow' : 'high';
 }
 

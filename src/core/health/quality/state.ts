@@ -40,7 +40,7 @@ export interface Reception {
   /** The start of the current run of samples that all had losses, including congested ones. */
   losingSince?: Ms;
   /** `slowSince` is the time since which every round trip has exceeded the limit. */
-  latency: { meanMs: Ms; jitterMs: Ms; lastMs: Ms; leastMs: Ms; slowSince: Ms | null } | null;
+  latency: { meanMs: Ms; jitterMs: Ms; lastMs: Ms; leastMs: Ms; slowSince: Ms | null; slowAt?: Ms } | null;
 }
 
 /** The exchange of probes between a local NIC and one other NIC. */

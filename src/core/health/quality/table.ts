@@ -84,7 +84,8 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
       const ownLossAt = state.quality?.nets[net.name]?.nics[nic.nic]?.ownLossAt ?? NEVER;
       if (test?.lossy && test.lossy.lostAt < ownLossAt + paceOf(env.cluster).outageMs) row.isOwnLoss = true;
       if (latency && is !== 'dead') {
-        const delay = is === 'slow' ? 'slow' : latency.slowSince !== null ? 'high' : delayBelowLimit(latency, limits);
+        const { slowSince, at } = latency;
+        const delay = is === 'slow' ? 'slow' : slowSince !== null ? 'high' : delayBelowLimit(latency, at, limits);
         row.latest = { delay, roundTripMs: latency.lastMs };
       }
       return [row];
