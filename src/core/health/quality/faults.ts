@@ -3,7 +3,7 @@ import type { Ms } from '../../input.js';
 import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../link-status.js';
 import { targetsOnBridgedNet } from '../bridged.js';
 import type { NetState } from '../nic-state.js';
-import type { HealthContextWithoutActions } from '../state.js';
+import { NEVER, type HealthContextWithoutActions } from '../state.js';
 import { targetAnswersElsewhere } from '../target.js';
 import { listAttachments } from './attachments.js';
 import { CLEAR_FACTOR } from './blame.js';
@@ -61,7 +61,8 @@ function explainDeadPaths(
   layout: Layout,
 ): Explanation[] {
   const { env, state, now } = context;
-  const faulty = rows.filter((row) => row.state === 'dead');
+  const mayReturn = mayTargetsReturn(context, net);
+  const faulty = rows.filter((row) => row.state === 'dead' && !(mayReturn && isToTarget(row)));
   const since = faulty.reduce(
     (latest, { deadBy }) => Math.max(latest, deadBy!),
     now - 2 * paceOf(env.cluster).outageMs,
@@ -76,6 +77,16 @@ function explainDeadPaths(
       silentSince[node] = heardAt;
   const answering = targetsAnsweringElsewhere(context, net);
   return locateFaults({ faulty, working, unplugged: deliveries.unplugged, silentSince, answering }, layout);
+}
+
+/** A node or a link that has just returned may bring back the ping targets, unless they were a fault of their own before. */
+function mayTargetsReturn({ env, state, now }: HealthContextWithoutActions, net: NetState): boolean {
+  const returnedAt = Math.max(
+    ...Object.values(state.peers).map(({ health, since }) => (health === 'alive' ? since : NEVER)),
+    ...net.nics.map((name) => state.nics[name]!).map(({ link, linkAt = NEVER }) => (link === 'up' ? linkAt : NEVER)),
+  );
+  const faultSince = state.quality?.nets[net.name]?.pathFaultSince ?? Infinity;
+  return now - returnedAt < paceOf(env.cluster).outageMs && faultSince > returnedAt;
 }
 
 /** Other nodes can use up a router's rate limit. They report only that some target answers, so a second target hides which. */

@@ -192,7 +192,7 @@ function suspectTrunks(evidence: Evidence, layout: Layout): Suspect[] {
     );
     const ends = new Set(crossing.flatMap(({ from, to }) => [from, to]));
     const far = groups.filter((group) => group !== near && group.some((nic) => ends.has(nic))).flat();
-    if (!isSide(far) && !isLostWithTarget(evidence, layout, near, far)) return [];
+    if (!isSide(far) && !failsWithTarget(evidence, layout, near, crossing)) return [];
     const place = trunkPlace(layout, near, far, worksIn ? 0 : worksOut ? 1 : undefined);
     const affected = [...crossing, ...targetsBehind(evidence, near), ...targetsBehind(evidence, far)];
     return [{ place, explains: withCommonOnset(affected, evidence, layout) }];
@@ -209,11 +209,10 @@ function targetsBehind(evidence: Evidence, nics: readonly string[]): Path[] {
   return pluggedPaths(evidence).filter((path) => isToTarget(path) && nics.includes(path.from) && !isReached(path.to));
 }
 
-/** Returns whether a node on the far side and a ping target fell silent together, which puts both behind one trunk. */
-function isLostWithTarget(evidence: Evidence, { togetherMs }: Layout, near: string[], far: string[]): boolean {
-  const onsets = far.flatMap((nic) => evidence.silentSince?.[nodeOf(nic)] ?? []);
-  return targetsBehind(evidence, near).some(({ heardAt }) =>
-    onsets.some((at) => Math.abs(heardAt! - at) <= togetherMs),
+/** Returns whether a ping target has failed together with these paths, which puts it behind the same trunk. */
+function failsWithTarget(evidence: Evidence, { togetherMs }: Layout, near: string[], paths: Path[]): boolean {
+  return targetsBehind(evidence, near).some((target) =>
+    paths.some(({ heardAt }) => heardAt === undefined || Math.abs(target.heardAt! - heardAt) <= togetherMs),
   );
 }
 
