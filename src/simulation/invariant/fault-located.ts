@@ -4,7 +4,7 @@ import type { Input, Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { CableHistory } from './cable-history.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
-import { blamedParts, partOf, type NetworkPart } from './network-parts.js';
+import { blamedParts, partOf, switchOf, type NetworkPart } from './network-parts.js';
 import { isShortBurst, RECENT_MS } from './no-false-blame.js';
 
 const LOOK_EVERY_MS: Ms = 1000;
@@ -66,22 +66,27 @@ export class FaultLocatedInvariant implements Invariant {
     const startedBy = this.#facts.now() - STARTED_POLLS * cluster.timing.pollMs;
     const starting = nodes.filter((node) => this.#facts.host(node).runsSince > startedBy);
     const faulty = [...parts, ...starting.map((node): NetworkPart => `node ${node}`)];
+    const unpowered = faults.flatMap((fault) => (fault.fault === 'switch-off' ? fault.switch : []));
     for (const daemon of this.#lab.network.daemons.values()) {
       const status = daemon.status();
-      if (status !== null) this.#check(status, faulty);
+      if (status !== null) this.#check(status, faulty, unpowered);
     }
     this.#facts.after(LOOK_EVERY_MS, () => this.#look());
   }
 
-  #check({ node, nets }: NodeStatus, faulty: readonly (NetworkPart | null)[]): void {
+  #check({ node, nets }: NodeStatus, faulty: readonly (NetworkPart | null)[], unpowered: readonly string[]): void {
+    const { topology } = this.#lab.scenario;
     for (const { name, quality } of nets) {
       const nics = this.#facts.cluster.nodes.flatMap((member) =>
         member.nets
           .flatMap((it) => (it.net === name ? [it.primary, ...it.standby] : []))
           .map((nic) => `${member.name}/${nic}`),
       );
+      const placed = Object.keys(quality?.attachments ?? {});
+      // A NIC without a link vouches for no switch, and cannot point to one that has no name.
+      const witnesses = nics.filter((nic) => placed.includes(nic) || !unpowered.includes(switchOf(topology, nic)));
       for (const fault of quality?.faults ?? []) {
-        const blamed = blamedParts(this.#lab.scenario.topology, nics, fault, Object.keys(quality!.attachments ?? {}));
+        const blamed = blamedParts(topology, witnesses, fault, placed);
         if (blamed === null || blamed.some((part) => faulty.includes(part))) continue;
         const text = `${node} explained ${fault.state} paths by a healthy ${fault.kind} (${blamed.join(', ')})`;
         this.#facts.violated('S26', text);

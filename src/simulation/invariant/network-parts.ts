@@ -36,7 +36,7 @@ export function partOf(fault: Fault): NetworkPart | null {
   }
 }
 
-function switchOf({ nodes, clients }: Topology, nic: string): string {
+export function switchOf({ nodes, clients }: Topology, nic: string): string {
   const [host, name] = nic.split('/') as [string, string];
   return nodes[host]?.[name] ?? clients[host]!.switch;
 }
