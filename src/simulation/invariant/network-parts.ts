@@ -71,7 +71,12 @@ function commonParts(topology: Topology, near: readonly string[], far: readonly 
  * Returns the parts that someone would find by checking the place. A NIC or a ping target stands for everything that only
  * its own paths cross. `nics` lists the NICs of the network, and `placed` those whose switch has a name.
  */
-function partsAt(topology: Topology, nics: readonly string[], placed: readonly string[], place: FaultPlace): NetworkPart[] {
+function partsAt(
+  topology: Topology,
+  nics: readonly string[],
+  placed: readonly string[],
+  place: FaultPlace,
+): NetworkPart[] {
   const partsOnlyOf = (end: string): NetworkPart[] => {
     const others = nics.filter((nic) => nic !== end);
     const shared = others.flatMap((nic) => routeOf(topology, others[0]!, nic));
