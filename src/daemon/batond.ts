@@ -55,6 +55,7 @@ import { MainThreadActionRunner } from './runners.js';
 import { isSystemdService, delayBeforeFailedExit, notifySystemd } from './startup/systemd-notify.js';
 import { createFailoverForecaster } from './engine/shadow-forecast.js';
 import { lockStateDirectory } from './startup/state-lock.js';
+import { StopTimeout } from './startup/stop-timeout.js';
 import { DaemonThreads } from './engine/threads.js';
 import { StartupError } from '../host/startup-error.js';
 import { batchIntervalMs } from '../core/batching.js';
@@ -127,6 +128,7 @@ class Daemon {
   #isStopping = false;
   #keepalivedPackagesAtStop: string[] | undefined;
   readonly #stopTimers: NodeJS.Timeout[] = [];
+  readonly #stopTimeout: StopTimeout;
 
   constructor(options: DaemonOptions, ready: PreflightResult, threads: DaemonThreads) {
     const { runDir, stateDir, shadow } = options;
@@ -136,6 +138,9 @@ class Daemon {
     this.#keys = ready.keys;
     this.#logging = this.#openLog(cluster);
     for (const warning of ready.warnings) this.#log.warn(warning);
+    this.#stopTimeout = new StopTimeout(({ message }) =>
+      this.#log.warn(`batond cannot update its stop timeout in systemd: ${message}`),
+    );
 
     this.#journal = new Journal(stateDir, node, this.#alarms.reporter('state-directory', { path: stateDir }));
     this.#journal.follow((line) => logEvent(this.#log, line));
@@ -226,6 +231,7 @@ class Daemon {
     await hooksEnded;
     const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#leased, this.#files, this.#logging];
     await Promise.all(writers.map((writer) => writer.close()));
+    this.#stopTimeout.close();
     if (this.#ending === 're-exec') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
     if (code !== 0 && !engine.wasReady)
       await delayBeforeFailedExit('batond failed during startup; the log has the reason');
@@ -235,7 +241,7 @@ class Daemon {
   /** Only a stop waits for hooks. After a restart or a failure, the next daemon must start before the lease expires. */
   async #endHooks(): Promise<void> {
     if (!this.#isStopping || !this.#hooks.isBusy) return this.#hooks.close();
-    notifySystemd(`EXTEND_TIMEOUT_USEC=${(EARLIER_HOOKS_WAIT_MS + STOP_HOOKS_WAIT_MS + STOP_SLACK_MS) * 1000}`);
+    this.#stopTimeout.extend(EARLIER_HOOKS_WAIT_MS + STOP_HOOKS_WAIT_MS + STOP_SLACK_MS);
     await this.#hooks.finish();
   }
 
@@ -364,7 +370,7 @@ class Daemon {
     // Ask systemd to extend the stop timeout, because stopping programs and draining connections may take longer than
     // the unit's TimeoutStopSec.
     if (packagesWithPrograms(this.#cluster).length > 0 || this.#cluster.packages.some(({ drainMs }) => drainMs))
-      notifySystemd(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
+      this.#stopTimeout.extend(withinMs + STOP_SLACK_MS);
     const timer = setTimeout(() => {
       this.#log.error(`batond did not finish stopping within ${withinMs} ms, and exits now`);
       this.#engine.end(1);
