@@ -1,39 +1,52 @@
 /**
  * Tests the NFS recipe with the kernel's server and clients.
  *
- * Not tested: a complete run of any of these cases. The steps of `nfs` have passed for three moves and two power losses,
- * and the clients have reported the faults that `nfs-wrong` expects.
- *
- * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml
+ * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml, docs/samples/nfs-pair.yaml
  */
 import assert from 'node:assert/strict';
 import type { RecipeCase } from '../case.js';
+import type { RecipeLab } from './lab.js';
 import { NfsClients } from './nfs-clients.js';
 import { BATON, formatPauses, NFS_LAB, nfsPage, NfsSite, type NfsEvent } from './nfs-site.js';
 import { readDoc, replaced, stepsOf } from './page.js';
 
-/** These are ten planned moves, five power losses that hit both nodes, and a clean reboot of the active node. */
+/** These are ten planned moves, and five power losses that hit both nodes. */
 const EVENTS: readonly NfsEvent[] = [
   ...(['move', 'power-loss', 'there-and-back', 'power-loss', 'move', 'there-and-back', 'power-loss'] as const),
-  ...(['there-and-back', 'power-loss', 'there-and-back', 'power-loss', 'reboot'] as const),
+  ...(['there-and-back', 'power-loss', 'there-and-back', 'power-loss'] as const),
 ];
+
+async function expectOnlyPauses(
+  lab: RecipeLab,
+  report: (what: string) => void,
+  events: readonly NfsEvent[],
+): Promise<void> {
+  const site = await NfsSite.start(lab, BATON, readDoc('docs/samples/nfs.yaml'));
+  const { clients } = site;
+  report('the clients write');
+  for (const event of events) {
+    report(`${event}: ${formatPauses(await site.cause(event))}`);
+    assert.deepEqual(clients.faults, []);
+  }
+  await clients.verify();
+  assert.deepEqual(clients.faults, []);
+  report(`all ${clients.acknowledged} acknowledged writes are intact`);
+  await clients.releaseLocks();
+}
 
 const recipe: RecipeCase = {
   name: 'nfs',
   title: 'clients of the NFS recipe keep their files, writes and locks through moves and power losses',
   lab: NFS_LAB,
+  run: (lab, report) => expectOnlyPauses(lab, report, EVENTS),
+};
+
+const reboot: RecipeCase = {
+  name: 'nfs-reboot',
+  title: 'the active NFS server reboots without being fenced, and its host passes the check',
+  lab: NFS_LAB,
   run: async (lab, report) => {
-    const site = await NfsSite.start(lab, BATON, readDoc('docs/samples/nfs.yaml'));
-    const { clients } = site;
-    report('the clients write');
-    for (const event of EVENTS) {
-      report(`${event}: ${formatPauses(await site.cause(event))}`);
-      assert.deepEqual(clients.faults, []);
-    }
-    await clients.verify();
-    assert.deepEqual(clients.faults, []);
-    report(`all ${clients.acknowledged} acknowledged writes are intact`);
-    await clients.releaseLocks();
+    await expectOnlyPauses(lab, report, ['reboot']);
     assert.doesNotMatch(await lab.host('beta').run('baton check --host'), /^warning .*package files/m);
   },
 };
@@ -75,7 +88,7 @@ const pair: RecipeCase = {
     const clients = await NfsClients.create(lab);
     for (const [name, address] of Object.entries({ home: '10.77.0.100', media: '10.77.0.101' })) {
       await clients.mount(
-        `mkdir /mnt/${name}; mount -t nfs -o hard,vers=3 ${address}:/srv/${name}/export /mnt/${name}`,
+        `mkdir -p /mnt/${name}; mount -t nfs -o hard,vers=3 ${address}:/srv/${name}/export /mnt/${name}`,
       );
       await clients.start(name, `/mnt/${name}`, ['hold', 'create', 'rival']);
     }
@@ -109,4 +122,4 @@ const pair: RecipeCase = {
   },
 };
 
-export const NFS_CASES: readonly RecipeCase[] = [recipe, wrongRecipe, pair];
+export const NFS_CASES: readonly RecipeCase[] = [recipe, reboot, wrongRecipe, pair];

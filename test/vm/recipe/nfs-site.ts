@@ -33,7 +33,7 @@ export interface ClusterManager {
 export const BATON: ClusterManager = {
   start: async (lab, sample) => {
     await lab.installCluster(sample);
-    // The case `nfs` checks a host at its end, because that takes long in a guest.
+    // The case `nfs-reboot` checks a host at its end, because that takes long in a guest.
     await lab.follow(stepsOf(replaced(nfsPage(), 'baton check --host\n', ''), 'Starting the cluster'));
     await Promise.all(lab.servers.map((server) => server.run('sync')));
     await lab.waitUntilHealthy();
