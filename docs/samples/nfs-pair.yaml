@@ -1,5 +1,5 @@
 # Two NFS 3 servers back each other up, each with its own disk and address. Locks do not survive a move. See docs/recipes/nfs.md.
-# Not tested: any part of this file with the kernel's server.
+# Not tested: fence_ipmilan, the standby interfaces and the default timing, which the test in virtual machines replaces.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
