@@ -5,9 +5,10 @@
  * If TimeoutStopSec has passed by then, systemd kills batond at once. A slow stop therefore repeats the extension, and also
  * puts its deadline into a drop-in, which systemd reads in that same reload.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ownUnit } from '../../../drivers/keeper/systemd-unit.js';
+import { replaceFileSync } from '../../config/replace-file.js';
 import type { Ms } from '../../core/input.js';
 import { isSystemdService, notifySystemd } from './systemd-notify.js';
 
@@ -52,7 +53,8 @@ export class StopTimeout {
     this.#attempt((dropIn) => {
       this.#notify();
       mkdirSync(dirname(dropIn), { recursive: true });
-      writeFileSync(dropIn, `[Service]\nTimeoutStopSec=${Math.ceil(this.#deadline - since)}ms\n`);
+      const text = `[Service]\nTimeoutStopSec=${Math.ceil(this.#deadline - since)}ms\n`;
+      replaceFileSync(dropIn, text, { mode: 0o644, ignoreExisting: true, volatile: true });
     });
   }
 
