@@ -18,7 +18,6 @@ const REPEAT_EVERY_MS: Ms = 5000;
 export class StopTimeout {
   readonly #dropIn: string | null;
   readonly #onError: (error: Error) => void;
-  #stoppingSince: Ms | null = null;
   #deadline: Ms = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -33,10 +32,9 @@ export class StopTimeout {
   /** Asks systemd to wait at least this much longer. */
   extend(byMs: Ms): void {
     const now = performance.now();
-    const since = (this.#stoppingSince ??= now);
     this.#deadline = Math.max(this.#deadline, now + byMs);
     this.#notify();
-    this.#timer ??= setInterval(() => this.#repeat(since), REPEAT_EVERY_MS).unref();
+    this.#timer ??= setInterval(() => this.#repeat(now), REPEAT_EVERY_MS).unref();
   }
 
   close(): void {
