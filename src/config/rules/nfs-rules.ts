@@ -18,7 +18,7 @@ export const isOcfTrue = (value = ''): boolean => /^(?:yes|true|1|on|ja)$/i.test
 const usesAgent = (resource: PackageResource, type: string): resource is PackageProgram =>
   isProgramResource(resource) && resource.ocf?.type === type;
 
-/** Returns the arguments of the resource's start command, including those of an inline shell script. */
+/** Splits the resource's start command into arguments. An inline shell script is split too. */
 const startWords = (resource: PackageResource): string[] =>
   isProgramResource(resource) ? resource.commands.start.flatMap((it) => it.split(/[\s;&|'"]+/)) : [];
 
