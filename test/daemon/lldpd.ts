@@ -21,6 +21,8 @@ export function startLldpd(namespace: string, hostname: string, more: readonly s
   const settings = [
     `system hostname ${hostname}`,
     'system capabilities enabled bridge',
+    // The lab delays frames through tap devices. An announcement on one would reach a host as a second switch port.
+    'system interface pattern *,!late*',
     'lldp tx-interval 1',
     'lldp tx-hold 60',
     ...more,
