@@ -53,7 +53,8 @@ async function outcomeOf(path: string, body: object): Promise<ActionResult> {
 }
 
 async function watch(of: SimulatedConsole, name: string): Promise<{ frames: LiveUpdate[]; ended: Promise<unknown> }> {
-  const { body } = await post('live', of.token('watch'), { name }, of);
+  const { status, body } = await post('live', of.token('watch'), { name }, of);
+  if (status !== 200) throw new Error(`the console answered ${status}; its alarms: ${JSON.stringify(of.seen.alarms)}`);
   const frames: LiveUpdate[] = [];
   const read = async (): Promise<void> => {
     let rest = '';
@@ -205,7 +206,8 @@ describe.concurrent('with a connected viewer', () => {
     await post('cause', one.token('watch'), { id: 1 }, one);
     one.seen.adds = adds as object;
     const { frames } = await watch(one, 'Ann');
-    await context.expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`the web console cannot ${words}`);
+    await context.expect.poll(() => one.seen.alarms.join(), PATIENTLY).toContain(`the web console cannot ${words}`);
+    expect(one.seen.alarms.at(-1)).not.toBeNull();
     one.seen.adds = {};
     await context.expect.poll(() => frames.at(-1)?.title, PATIENTLY).toBe('Healthy · shop');
     expect(one.seen.alarms.at(-1)).toBeNull();

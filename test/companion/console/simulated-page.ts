@@ -52,11 +52,16 @@ export function snapshotOf(cluster: Cluster, status: NodeStatus): ConsoleSnapsho
   return { ...networkSnapshot(cluster, daemon), cluster, daemon, wallMs: 0, accounts: new Map(), failover: null };
 }
 
+/** A console opens its port long after it was chosen. Until then, the kernel may offer that port to a concurrent test. */
+const chosenPorts = new Set<number>();
+
 export async function freePort(host = '127.0.0.1'): Promise<number> {
   const server = createServer().listen(0, host);
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await once(server.close(), 'close');
+  if (chosenPorts.has(port)) return freePort(host);
+  chosenPorts.add(port);
   return port;
 }
 
