@@ -29,7 +29,7 @@ export const RELEASE_ONLY = [
   'test/cli/setup/init-kernel.test.ts',
   'test/client/shop-kernel.test.ts',
   'test/companion/console/large-kernel.test.ts',
-  'test/companion/console/lossy-kernel.test.ts',
+  'test/companion/console/monitor-kernel.test.ts',
   'test/companion/console/page-kernel.test.ts',
   'test/companion/console/report-pictures-kernel.test.ts',
   'test/companion/copy/copies-kernel.test.ts',

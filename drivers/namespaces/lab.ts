@@ -49,7 +49,7 @@ import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbe
 import { kernelLabUnavailableReason } from './prerequisites.js';
 import { runningProgramPids, installLabProgram, injectProgramFault } from './programs.js';
 import { injectReachabilityFault } from './reachability-faults.js';
-import { injectDuplicationOrReordering, startFrameRecorder } from './relay.js';
+import { injectRelayedFault, startFrameRecorder } from './relay.js';
 import { EmulatedSerialLine } from './serial-line.js';
 import { LabHttpServices } from './services.js';
 import {
@@ -343,6 +343,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'switch-mute':
       case 'flap':
       case 'client-off':
+      case 'limit-pings':
         return injectWireFault(this.#wire, fault);
       case 'block':
       case 'split':
@@ -393,7 +394,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         return installLaterFile(fault, this.#laterFiles.get(fault.node), this.#daemon(fault.node));
       case 'duplicate':
       case 'reorder':
-        return injectDuplicationOrReordering(this.#wire, fault);
+      case 'delay':
+        return injectRelayedFault(this.#wire, fault);
       case 'replay':
         await this.#recorders.get(fault.switch)?.replay();
         return null;
@@ -439,7 +441,6 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'clog-trunk':
       case 'corrupt':
       case 'saturate':
-      case 'delay':
       case 'disk-read-only':
       case 'disk-torn':
       case 'disk-slow':
@@ -581,10 +582,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   async destroy(): Promise<void> {
     this.#ending.abort();
     const daemons = [...this.#daemons.values()].map((daemon) => daemon.end('SIGKILL'));
-    const probers = [
-      ...[...this.#probers, ...this.#receivers.values()],
-      ...[...this.#watchers, ...this.#recorders.values()],
-    ].map((prober) => prober.stop());
+    const running = [...this.#probers, ...this.#receivers.values(), ...this.#watchers, ...this.#recorders.values()];
+    const probers = running.map((prober) => prober.stop());
     await Promise.allSettled([...daemons, ...probers, this.#ports?.stop(), this.#arbiter?.stop(), this.#line?.stop()]);
     await this.#services?.stop();
     await Promise.allSettled(this.#disks.map((disk) => disk.stop()));

@@ -27,12 +27,19 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   };
   'path-degraded': {
     net: string;
-    fault: Exclude<LinkFaultStatus, { kind: 'interface' }>;
+    fault: LinkFaultStatus;
     others: number;
     detour: { nic: string; outcome: LossOutcome } | null;
     hasTargets: boolean;
   };
-  'path-slow': { net: string; ends: string[]; lastMs: Ms; leastMs: Ms; limitMs: Ms | undefined };
+  'path-slow': {
+    net: string;
+    fault: LinkFaultStatus;
+    ends: string[];
+    lastMs: Ms;
+    leastMs: Ms;
+    limitMs: Ms | undefined;
+  };
   cabling: { net: string | undefined; finding: CablingFinding };
   'link-slow': {
     net: string;

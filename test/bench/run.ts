@@ -38,6 +38,8 @@ import { movesBench } from './moves.js';
 import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
 import { latencyBench } from './latency.js';
+import { linkHistoryBench } from './link-history.js';
+import { linkMonitorBench } from './link-monitor.js';
 import { linkQualityBench } from './link-quality/bench.js';
 
 const BENCHES: Record<string, Bench> = {
@@ -47,6 +49,8 @@ const BENCHES: Record<string, Bench> = {
   quorums: quorumsBench,
   outages: outagesBench,
   'link-quality': linkQualityBench,
+  'link-history': linkHistoryBench,
+  'link-monitor': linkMonitorBench,
   crash: crashBench,
   'unit-crash': unitCrashBench,
   moves: movesBench,

@@ -14,15 +14,18 @@ interface Lldpd {
 }
 
 /** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
-export function startLldpd(namespace: string, hostname: string): Lldpd {
+export function startLldpd(namespace: string, hostname: string, more: readonly string[] = []): Lldpd {
   const folder = mkdtempSync(join(tmpdir(), 'baton-lldpd-'));
   chmodSync(folder, 0o755);
   const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
   const settings = [
     `system hostname ${hostname}`,
     'system capabilities enabled bridge',
+    // The lab delays frames through tap devices. An announcement on one would reach a host as a second switch port.
+    'system interface pattern *,!late*',
     'lldp tx-interval 1',
     'lldp tx-hold 60',
+    ...more,
   ];
   writeFileSync(config, settings.map((line) => `configure ${line}\n`).join(''));
   const child = spawn('ip', ['netns', 'exec', namespace, LLDPD, '-d', '-u', socket, '-O', config], { stdio: 'ignore' });

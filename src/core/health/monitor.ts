@@ -49,6 +49,7 @@ import {
 import { evaluateLinkChange } from './nic-evaluation.js';
 import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
 import { qualityOf } from './quality/access.js';
+import { recordMulticast } from './quality/delivery.js';
 import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
 import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
@@ -70,6 +71,7 @@ import {
   type HealthContextWithoutActions,
 } from './state.js';
 import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
+import { discardSilenceSince, measureTargetReply } from './target-loss.js';
 import { followUpTargetReply } from './target-requests.js';
 import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './target.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
@@ -104,7 +106,7 @@ export {
   sendToPeer,
   type PeerView,
 } from './peer-messaging.js';
-export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
+export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /**
  * With up to this many networks, the next polling deadline is recomputed exactly from all of them. With more, an
@@ -133,6 +135,7 @@ export function startFullRateNicPolling(context: HealthContext, name?: string): 
     if (name !== undefined && net.name !== bridgedNetName(env, name)) continue;
     const windowMs = (env.cluster.timing.pollMisses + 2) * fullPollIntervalMs(env);
     enterFullPolling(context, net, windowMs, 'operator', {});
+    net.testedUntil = now + windowMs;
     net.pollDueAt = now;
     updatePollDeadlineForNet(state, net);
   }
@@ -200,7 +203,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'echo-answered': {
       const nic = state.nics[input.nic];
       if (nic === undefined) countDroppedInput(state, 'unknown-nic');
-      else handleTargetReply(context, nic, input.target, 'echo');
+      else handleTargetReply(context, nic, input.target, 'echo', input.id);
       return;
     }
     case 'check-answered':
@@ -354,9 +357,14 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   const { pollMs } = env.cluster.timing;
   const lost = countMissingPolls(context, net, nic, key, poll);
   if (lost > 0) noteLostFrames(context, nic, key, lost);
+  const heardAt = nic.hears[key]?.at;
   const isNew = recordPollFrame(context, nic, key, poll);
+  if (isNew && heardAt !== undefined) discardSilenceSince(context, nic, heardAt);
   const isOwn = poll.node === env.self.name;
-  if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);
+  if (!isOwn && poll.kind !== 'answer') {
+    recordMulticast(context, net, key);
+    handleRows(context, net, key, poll);
+  }
   if (!isOwn && poll.asks) {
     net.askedUntil = now + 2 * pollMs;
     if (net.polling === 'light') enterFullPolling(context, net, 0, 'asked', { by: key });
@@ -400,9 +408,17 @@ function mayChangeVerdict(state: HealthState, nic: NicState, ownSender: string |
   return !plain(nic) || (ownSender !== null && !plain(state.nics[ownSender]!));
 }
 
-function handleTargetReply(context: HealthContext, nic: NicState, target: string, to: 'echo' | 'probe'): void {
+function handleTargetReply(
+  context: HealthContext,
+  nic: NicState,
+  target: string,
+  to: 'echo' | 'probe',
+  id?: number,
+): void {
   const { state } = context;
   const net = state.nets[nic.net]!;
+  const tracker = nic.targets[target];
+  if (tracker && measureTargetReply(context, { nic, target: tracker }, to, id)) return;
   const endsSilence = recordTargetReply(context, nic, target, to);
   followUpTargetReply(context, nic, target);
   if (!endsSilence) return;

@@ -3,11 +3,14 @@ import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
+import type { Attachment } from '../../core/link-status.js';
 import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
+import { faultObservation, formatAttachment, placesToCheck } from '../text/fault-text.js';
 import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
+import { lossFaultOf } from './path-findings.js';
 import { verdictLabel } from '../../core/health/verdict.js';
 
 export interface KnownNic extends NicCondition {
@@ -15,6 +18,8 @@ export interface KnownNic extends NicCondition {
   nic: string;
   /** It is undefined if only the node's heartbeats are known, which do not report locks. */
   isLocked: boolean | undefined;
+  /** Where it was last plugged in, if that is known. */
+  attachments?: Attachment[] | undefined;
 }
 
 const isDown = ({ health }: KnownNic): boolean => health === 'down';
@@ -33,6 +38,7 @@ export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): K
         nic,
         health,
         ...(reason && { reason }),
+        attachments: status.nets.map(({ quality }) => quality?.attachments?.[`${node}/${nic}`]).find(Boolean),
         isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined),
       };
     });
@@ -51,6 +57,10 @@ export function describeDownNics(nics: readonly KnownNic[]): string[] {
   return [...new Set(clauses)];
 }
 
+function nicWithPort({ nic, attachments }: KnownNic): string {
+  return attachments ? `${nic} (${attachments.map(formatAttachment).join('; ')})` : nic;
+}
+
 /** Says how to repair the interfaces that are down. Any other interface in `nics` is a standby that should have taken over. */
 export function adviseOnNics(nics: readonly KnownNic[]): Advice {
   const disabled = nics.find(({ reason }) => reason === 'admin');
@@ -58,7 +68,7 @@ export function adviseOnNics(nics: readonly KnownNic[]): Advice {
   const down = nics.filter(isDown);
   const [first] = down;
   if (first === undefined) return { action: 'To see which links work, run `baton links`.' };
-  const names = joinWithAnd([...new Set(down.map(({ nic }) => nic))]);
+  const names = joinWithAnd([...new Set(down.map(nicWithPort))]);
   const parts = first.reason === 'missing' ? 'the device and the driver' : 'the cable and the switch port';
   return {
     fix: unlockFix(nics),
@@ -90,7 +100,7 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const impaired = nics.filter(({ health, reason }) => health === 'up' && (reason === 'split' || reason === 'one-way'));
   return [
     ...failures,
-    ...lossy.map((it) => lossFinding(status.node, it)),
+    ...lossy.map((it) => lossFinding(status, it)),
     ...impaired.map((it) => impairmentFinding(status, it)),
     ...reports.flatMap(redundancyFindings),
   ];
@@ -109,14 +119,19 @@ function impairmentFinding(status: NodeStatus, known: KnownNic): Finding {
   };
 }
 
-function lossFinding(seenBy: string, { node, nic }: KnownNic): Finding {
+function lossFinding(status: NodeStatus, { node, nic }: KnownNic): Finding {
   const title = `Interface ${nic} on ${node} loses frames`;
-  const action = `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
+  const fault = lossFaultOf(status, `${node}/${nic}`);
+  const isLocated = fault?.kind === 'interface';
+  const action = isLocated
+    ? placesToCheck(fault)
+    : `For the amount, the direction and the switch port, run \`baton links\` on ${node}.`;
   return {
-    ...createFact(seenBy, 'link-degraded', { node, nic }, `${title}.`),
+    ...createFact(status.node, 'link-degraded', { node, nic }, `${isLocated ? faultObservation(fault) : title}.`),
     title,
     action,
     topic: 'alarm link-degraded',
+    ...(fault?.kind === 'switch' && { causedBy: ['alarm path-degraded'] }),
   };
 }
 

@@ -5,11 +5,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
+import { isReleasedVersion } from '../../client/released-status.js';
 import type { Cluster, Timing } from '../../config/cluster.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import type { Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { connectivityByNetwork, type NetworkConnectivity } from './connectivity.js';
+import { withDeadPaths } from './released-paths.js';
 
 /**
  * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal
@@ -29,11 +31,6 @@ export function nicsByNetwork(cluster: Cluster | null): Record<string, string[]>
   return known;
 }
 
-export function nicsBySwitch(cluster: Cluster | null): Record<string, string[]> {
-  const switches = Object.entries(cluster?.switches ?? {});
-  return Object.fromEntries(switches.map(([name, ports]) => [name, ports.map((port) => port.replace('.', '/'))]));
-}
-
 /**
  * Polls `net`, or all networks if it is absent, and returns the connectivity matrices. Without the configuration, a NIC
  * from which no frame was ever received has no row.
@@ -49,6 +46,19 @@ export async function measureConnectivity(
   // Repeat the request, so that all NICs are still sending poll frames while the status is read.
   await control.ask(request);
   const daemon = await control.status();
-  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster), nicsBySwitch(cluster));
+  const known = nicsByNetwork(cluster);
+  const all = connectivityByNetwork(
+    isReleasedVersion(daemon.version) ? withReleasedPaths(daemon, known) : daemon,
+    known,
+  );
   return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
+}
+
+function withReleasedPaths(daemon: DaemonStatus, known: Record<string, string[]>): DaemonStatus {
+  const { status } = daemon;
+  const matrices = connectivityByNetwork(daemon, known);
+  const nets = status.nets.map((net) =>
+    withDeadPaths(status, net, matrices.find((it) => it.net === net.name)?.nics ?? []),
+  );
+  return { ...daemon, status: { ...status, nets } };
 }

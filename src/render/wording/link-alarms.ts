@@ -4,7 +4,9 @@ import type { Ms } from '../../core/input.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import { formatLossRatio } from '../../core/loss-text.js';
 import { advised } from '../alarm/entry.js';
+import { faultObservation, locationText } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
+import { onlyMonitors } from '../../core/takeover/involvement.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 const TRAFFIC_STAYS = {
@@ -33,15 +35,17 @@ export function describeLossyPath(
 ): string | AlarmWords {
   const more = others === 0 ? '' : `, and ${others} more ${others === 1 ? 'path loses' : 'paths lose'} frames`;
   const loss =
-    fault.kind === 'trunk'
-      ? `the link between two switches of network ${net} loses ${lossText(fault)}. It connects ${fault.sides.map((side) => side.join(', ')).join(' with ')}`
-      : `on network ${net}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`;
+    fault.kind === 'path'
+      ? `on network ${net}, the path from ${nicText(fault.from)} to ${nicText(fault.to)} loses ${lossText(fault)}${more}`
+      : `on network ${net}, ${faultObservation(fault)}. ${locationText(fault)}`;
   if (detour) return withOutcome(`${loss}. ${detour.nic} reaches the ping targets across it`, detour.outcome, net, env);
-  if (fault.kind === 'trunk') return loss;
-  return `${loss}. baton cannot tell where the fault is, so it moves nothing${hasTargets ? '' : '. A ping target would help to locate it'}`;
+  if (fault.kind !== 'path') return loss;
+  const consequence = onlyMonitors(env) ? '' : ', so it moves nothing';
+  return `${loss}. baton cannot tell where the fault is${consequence}${hasTargets ? '' : '. A ping target would help to locate it'}`;
 }
 
-function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: AlarmPlace): string | AlarmWords {
+function withOutcome(loss: string, outcome: LossOutcome, net: string, env: AlarmPlace): string | AlarmWords {
+  if (onlyMonitors(env)) return loss;
   const movable = (command: string): AlarmWords =>
     advised(`${loss}. Traffic is still on it`, 'To move it, run', command);
   switch (outcome.kind) {
@@ -51,7 +55,7 @@ function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: 
       return outcome.isActiveLossy ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
     }
     case 'no-package':
-      return `${loss}. No package runs on ${self.name} now. If one has moved away without a drain, its connections were reset`;
+      return `${loss}. No package runs on ${env.self.name} now. If one has moved away without a drain, its connections were reset`;
     case 'heartbeats-only':
       return `${loss}. Heartbeats also use the other paths. Clients are not affected`;
     case 'followed':
@@ -65,9 +69,10 @@ function withOutcome(loss: string, outcome: LossOutcome, net: string, { self }: 
   }
 }
 
-export function describeSlowPath({ net, ends, lastMs, leastMs, limitMs }: AlarmFacts['path-slow']): string {
+export function describeSlowPath({ net, fault, ends, lastMs, leastMs, limitMs }: AlarmFacts['path-slow']): string {
   const norm = limitMs === undefined ? `instead of ${timeText(leastMs)}` : `and the limit is ${timeText(limitMs)}`;
-  return `on network ${net}, a round trip between ${ends.map(nicText).join(' and ')} takes ${timeText(lastMs)}, ${norm}`;
+  const slow = `on network ${net}, a round trip between ${ends.map(nicText).join(' and ')} takes ${timeText(lastMs)}, ${norm}`;
+  return fault.kind === 'path' ? slow : `${slow}. ${locationText(fault)}`;
 }
 
 export function describeSlowLink({

@@ -19,9 +19,11 @@ import { servePeerRequests } from '../../../src/companion/console/peer-server.js
 import { EventHistory } from '../../../src/companion/console/event-history.js';
 import { deriveConsoleToken } from '../../../src/companion/console/token.js';
 import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
+import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
+import { networkSnapshot } from '../../../src/companion/console/wiring.js';
 import type { AccessLevel } from '../../../src/companion/console/protocol.js';
 import { ControlServer } from '../../../src/daemon/control/control-server.js';
-import { readLinkHistory } from '../../../src/daemon/link-history/history-file.js';
+import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
@@ -36,11 +38,30 @@ export async function startSimulatedCluster(
   return lab;
 }
 
+/** Returns what the console draws from this status, without the details of other nodes. */
+export function snapshotOf(cluster: Cluster, status: NodeStatus): ConsoleSnapshot {
+  const daemon = {
+    version: '',
+    pid: 0,
+    uptimeMs: 0,
+    lateness: { p99Ms: 0, maxMs: 0 },
+    shadow: false,
+    inputs: 0,
+    status,
+  };
+  return { ...networkSnapshot(cluster, daemon), cluster, daemon, wallMs: 0, accounts: new Map(), failover: null };
+}
+
+/** A console opens its port long after it was chosen. Until then, the kernel may offer that port to a concurrent test. */
+const chosenPorts = new Set<number>();
+
 export async function freePort(host = '127.0.0.1'): Promise<number> {
   const server = createServer().listen(0, host);
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await once(server.close(), 'close');
+  if (chosenPorts.has(port)) return freePort(host);
+  chosenPorts.add(port);
   return port;
 }
 
@@ -134,7 +155,7 @@ export async function startSimulatedConsole(
       followers.add(onLine);
       return () => void followers.delete(onLine);
     },
-    linkHistory: (query) => readLinkHistory(folder, query, Date.now()),
+    linkHistory: (query) => new LinkHistoryLog(folder).read(query),
     clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });

@@ -6,7 +6,7 @@
  * limit, or after two bursts. Each sample can add only a sixth of the limit, so a single burst is never enough.
  */
 import type { Ms } from '../../input.js';
-import type { LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
+import type { DelayLevel, LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
 import { emptyReplayWindow } from '../replay.js';
 import { NEVER } from '../state.js';
 import type { Pace } from './pace.js';
@@ -30,11 +30,16 @@ const STEADY_LOSS = { samples: 40, cleanSamples: 3 };
 /** Loss has ended if steady loss would produce the clean run that followed it with less than this probability. */
 const ENDED_LOSS_CHANCE = 1e-4;
 /** A round trip that exceeds the shortest by this much has met a queue. TCP over a lossy link builds a shorter one. */
-const QUEUE_MS: Ms = 3;
+export const QUEUE_MS: Ms = 3;
 /** Without a configured limit, a path is slow if its round trips exceed the shortest by this much. */
 const SLOW_MARGIN_MS: Ms = 50;
+/** The number of samples for which every round trip must be that long. */
+const SLOW_SAMPLES = 20;
+const RECOVERY_PROBES = 3;
 /** The gain of the moving averages, as for the jitter in RFC 3550 section 6.4.1. */
 const GAIN = 1 / 16;
+
+type Latency = NonNullable<Reception['latency']>;
 
 export interface PathLimits {
   pace: Pace;
@@ -134,6 +139,7 @@ export function recordRoundTrip(
   latency.leastMs = Math.min(latency.leastMs, roundTripMs);
   const isSlow = roundTripMs > (limits.latencyMs ?? latency.leastMs + SLOW_MARGIN_MS);
   latency.slowSince = isSlow ? (latency.slowSince ?? now) : null;
+  if (isSlow) latency.slowAt = now;
   const sample = openSample(path, now);
   sample.timed++;
   if (floorMs !== null && roundTripMs > Math.min(floorMs, latency.leastMs) + QUEUE_MS) sample.queued++;
@@ -229,7 +235,25 @@ function afterEndedLoss(samples: readonly Sample[]): readonly Sample[] {
   return (1 - sumTallies(quiet).sent / all.sent) ** all.lost < ENDED_LOSS_CHANCE ? quiet : samples;
 }
 
-export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pace): PathMeasurement {
+/** Classifies a round trip that does not count as too long. */
+export function delayBelowLimit(
+  { lastMs, leastMs, slowAt = NEVER }: Pick<Latency, 'lastMs' | 'leastMs' | 'slowAt'>,
+  at: Ms,
+  limits: PathLimits,
+): DelayLevel {
+  // After a repair, other paths still look slow until they have been probed and reported, so this one clears no place yet.
+  if (at - slowAt < RECOVERY_PROBES * limits.pace.idleMs) return 'raised';
+  return lastMs > (leastMs + (limits.latencyMs ?? leastMs + SLOW_MARGIN_MS)) / 2 ? 'raised' : 'normal';
+}
+
+function delayLevel(latency: Latency, at: Ms, limits: PathLimits): DelayLevel {
+  if (latency.slowSince === null) return delayBelowLimit(latency, at, limits);
+  return at - latency.slowSince >= SLOW_SAMPLES * limits.pace.sampleMs ? 'slow' : 'high';
+}
+
+export function measurePath(path: Reception, now: Ms, limits: PathLimits): PathMeasurement {
+  const { sampleMs, windowMs } = limits.pace;
+  const { latency } = path;
   const samples = path.samples.filter(({ at }) => now - at <= windowMs);
   const evidence = selectEvidence(path, samples);
   const isCongested = now - path.congestedAt < 2 * CLEAN_RUN.samples * sampleMs;
@@ -239,7 +263,8 @@ export function measurePath(path: Reception, now: Ms, { sampleMs, windowMs }: Pa
     large: sumTallies(evidence.map(({ large }) => large)),
     total: { ...path.total },
     lossRatio: path.lossy?.ratio ?? lossRatio(sumTallies(samples)),
-    roundTripMs: path.latency?.meanMs ?? null,
-    jitterMs: path.latency?.jitterMs ?? null,
+    roundTripMs: latency?.meanMs ?? null,
+    jitterMs: latency?.jitterMs ?? null,
+    ...(latency && { latest: { delay: delayLevel(latency, path.at, limits), roundTripMs: latency.lastMs } }),
   };
 }
