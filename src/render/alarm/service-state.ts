@@ -176,6 +176,9 @@ function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLooku
     return { state: 'unknown', severity: 'warning', cause: 'address', reason };
   }
   if (status.membership?.quorum === false) return assessWithoutQuorum(status);
+  const { coordinator = null, committed } = status.membership ?? {};
+  if (coordinator !== null && committed === null && isUnheardBy(status, coordinator))
+    return outsideCluster(`${status.node} has not joined the cluster yet, and cannot reach ${coordinator}`);
   if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
   if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
   const isNodeAway = node !== null && !isOnline;
@@ -204,19 +207,20 @@ function isStoppedByOperator(status: NodeStatus, pkg: PackageStatus, alarm: Alar
   return !enabled && state === 'halted' && isNodeOnline(status, node!) && status.membership?.quorum !== false;
 }
 
+/** A peer whose heartbeats arrive acts without this node if it receives none in return. */
+function isUnheardBy({ paths }: NodeStatus, name: string): boolean {
+  const toPeer = paths.filter(({ peer }) => peer === name);
+  return toPeer.length > 0 && toPeer.every(({ state }) => state === 'down');
+}
+
 /**
  * Assesses a package while this node has no quorum. The nodes that it cannot reach may have a quorum of their own, and
  * may be serving the package.
  */
 function assessWithoutQuorum(status: NodeStatus): Finding {
-  const { node, peers, paths, membership } = status;
-  // A peer whose heartbeats arrive acts without this node if it receives none in return.
-  const isOneWay = (name: string): boolean => {
-    const toPeer = paths.filter(({ peer }) => peer === name);
-    return toPeer.length > 0 && toPeer.every(({ state }) => state === 'down');
-  };
+  const { node, peers, membership } = status;
   const silent = peers
-    .filter(({ node, health }) => health === 'lost' || health === 'unheard' || (health === 'alive' && isOneWay(node)))
+    .filter(({ node, health }) => health === 'lost' || health === 'unheard' || (health === 'alive' && isUnheardBy(status, node)))
     .map((peer) => peer.node);
   const voters = membership?.voters ?? [];
   // A voter that this node's configuration no longer lists may still be running under the former one.

@@ -50,7 +50,7 @@ test.each([
   expect(pair.serving()).toEqual(['beta']);
 });
 
-test.each([[['beta']], [PAIR]])(
+test.each([[['alpha']], [['beta']], [PAIR]])(
   'if the firewall of %j drops heartbeats, beta measures no round trip, and is removed without a lost packet',
   async (walled) => {
     const pair = await applyWithBeta('1s', '1s');
