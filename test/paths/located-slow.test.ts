@@ -66,6 +66,19 @@ for (const cell of CELLS)
     () => checkCell(cell),
   );
 
+test.each([
+  [1, ['delay 40ms middle-right']],
+  [2, ['delay 40ms h1.eth0', 'delay 40ms middle-right']],
+])('the alarms of all nodes are one problem only if one place is slow (%i: %j)', async (places, faults) => {
+  const lab = await startMonitor();
+  for (const fault of faults) await lab.injectFault(parseFault(fault));
+  await lab.runUntil(NAMED_WITHIN_MS);
+  const [own, ...others] = await Promise.all(HOSTS.map(async (host) => (await lab.status(host))!));
+  const problems = diagnose(own!, others);
+  expect(problems.flatMap((it) => [it, ...it.related])).toHaveLength(HOSTS.length);
+  expect(problems.length > 1).toBe(places > 1);
+});
+
 test('a router that limits pings raises no alarm', { timeout: 120_000 }, async () => {
   const lab = await startMonitor();
   await lab.injectFault(parseFault('limit-pings router 10'));

@@ -7,7 +7,7 @@ import type { NodeStatus } from '../../core/status.js';
 import { locationText } from '../text/fault-text.js';
 import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
-import { adviseOnSilence, lossFaultOf } from './path-findings.js';
+import { adviseOnSilence, lossFaultOf, topicOfDelay } from './path-findings.js';
 
 /** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
 export function isClusterWideAlarm(alarm: string): boolean {
@@ -26,6 +26,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       const about = isLost
         ? { node: subject }
         : { ...(!isShared && { node: status.node }), ...(peer && { peer }), ...names };
+      const sharedDelay = code === 'path-slow' ? topicOfDelay(status, subject) : undefined;
       found.push({
         ...createFact(status.node, code as ProblemKind, about, problem),
         statement,
@@ -36,8 +37,8 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         action: locatedAdvice(status, alarm) ?? action,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
-        topic: code === 'node-lost' ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`,
-        causedBy: causesOfAlarm(status, alarm),
+        topic: sharedDelay ?? (isLost ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`),
+        causedBy: sharedDelay ? [sharedDelay] : causesOfAlarm(status, alarm),
       });
     }
   return found;

@@ -27,6 +27,12 @@ export function lossFaultOf({ nets }: NodeStatus, nic: string): LinkFaultStatus 
     .find((it) => (it.kind === 'interface' ? it.nic === nic : it.kind === 'switch' && it.nics.includes(nic)));
 }
 
+/** Returns a topic that is the same on all nodes that explain their slow paths by the same single place. */
+export function topicOfDelay({ nets }: NodeStatus, net: string): Topic | undefined {
+  const slow = nets.find(({ name }) => name === net)?.quality?.faults.filter(({ state }) => state === 'slow') ?? [];
+  return slow.length === 1 ? `alarm path-slow ${net} ${placeText(slow[0]!)}` : undefined;
+}
+
 /** Returns the silent nodes whose own failure would explain the same paths. */
 function silentNodesOf(fault: LinkFaultStatus): string[] {
   return [fault, ...(fault.alternatives ?? [])].flatMap((place) => (place.kind === 'node' ? place.nodes : []));

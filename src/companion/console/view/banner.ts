@@ -92,7 +92,7 @@ function problemItem(problem: BannerItem, first: BannerItem): Markup {
  * programs are case-sensitive.
  */
 function capitalized({ text, about = {} }: Pick<BannerItem, 'text' | 'about'>): string {
-  return text.replace(/^(?:an?|the|this|no|standby|interface|network|node|package)(?= )/, (word) =>
+  return text.replace(/^(?:an?|the|this|no|on|standby|interface|network|node|package)(?= )/, (word) =>
     Object.values(about).includes(word) ? word : word[0]!.toUpperCase() + word.slice(1),
   );
 }
