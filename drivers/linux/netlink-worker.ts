@@ -323,7 +323,9 @@ function stepNic(step: KernelNetworkChange): string {
 function toFailure(error: unknown): Omit<KernelStepFailure, 'step'> {
   if (error instanceof NetlinkError) return { code: error.code, text: error.text };
   if (!(error instanceof Error)) return { code: 'EUNKNOWN', text: String(error) };
-  return { code: (error as NodeJS.ErrnoException).code ?? 'EUNKNOWN', text: error.message };
+  const { code = 'EUNKNOWN' } = error as NodeJS.ErrnoException;
+  // Node's messages begin with the code, and every report already states it.
+  return { code, text: error.message.replace(`${code}: `, '') };
 }
 
 if (parentPort) {
