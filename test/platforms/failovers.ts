@@ -78,7 +78,8 @@ export class FailoverSite {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#lan.ip('link add lan up address 02:00:00:00:00:fe type bridge forward_delay 0');
+    // The observer asks from MAC addresses that are not the bridge's own.
+    this.#lan.ip('link add lan up promisc on address 02:00:00:00:00:fe type bridge forward_delay 0');
     this.#lan.ip('address add 10.77.0.254/24 dev lan');
   }
 

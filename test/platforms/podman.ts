@@ -24,6 +24,8 @@ export class PodmanPlatform implements Platform {
   /** runc also supports a host that has both versions of control groups. */
   readonly #options = [
     ...['root', 'runroot', 'tmpdir', 'network-config-dir'].map((name) => `--${name}=${join(this.#folder, name)}`),
+    '--storage-driver=overlay',
+    '--storage-opt=overlay.skip_mount_home=true',
     '--runtime=runc',
     '--cgroup-manager=cgroupfs',
     '--events-backend=none',
@@ -94,7 +96,6 @@ export class PodmanPlatform implements Platform {
 
   remove(): void {
     spawnSync('podman', [...this.#options, 'rm', '--all', '--force', '--time=0']);
-    spawnSync('umount', ['--recursive', join(this.#folder, 'root/overlay')]);
     const groups = `/sys/fs/cgroup/${this.#group} /sys/fs/cgroup/*/${this.#group}`;
     spawnSync('sh', ['-c', `find ${groups} -depth -type d -exec rmdir {} +`]);
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
