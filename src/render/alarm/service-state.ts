@@ -220,7 +220,10 @@ function isUnheardBy({ paths }: NodeStatus, name: string): boolean {
 function assessWithoutQuorum(status: NodeStatus): Finding {
   const { node, peers, membership } = status;
   const silent = peers
-    .filter(({ node, health }) => health === 'lost' || health === 'unheard' || (health === 'alive' && isUnheardBy(status, node)))
+    .filter(
+      ({ node, health }) =>
+        health === 'lost' || health === 'unheard' || (health === 'alive' && isUnheardBy(status, node)),
+    )
     .map((peer) => peer.node);
   const voters = membership?.voters ?? [];
   // A voter that this node's configuration no longer lists may still be running under the former one.
