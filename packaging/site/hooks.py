@@ -78,6 +78,8 @@ def on_page_markdown(markdown, **_):
             follows_block = False
         elif text.startswith('```'):
             is_fenced = not is_fenced
+            # Python-Markdown does not recognize a fence with words after its language.
+            text = text.split()[0]
             follows_block = True
         elif text.startswith('|') and not is_fenced:
             text = re.sub(r'`[^`]*`', lambda span: span[0].replace('\\|', '|'), text)
