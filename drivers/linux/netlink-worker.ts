@@ -241,7 +241,7 @@ export class NetlinkWorker {
     try {
       writeRunDirectoryFiles(this.#runDir, record);
     } catch (error) {
-      this.log(`cannot write to the run directory: ${toFailure(error).text}`);
+      this.log(`cannot write to the run directory: ${describeError(error)}`);
     }
   }
 
@@ -287,7 +287,7 @@ export class NetlinkWorker {
       this.#retryMs = RETRY_MS;
     } catch (error) {
       if (this.#retryMs === RETRY_MAX_MS)
-        this.log(`cannot read the interfaces, addresses and routes from the kernel: ${toFailure(error).text}`);
+        this.log(`cannot read the interfaces, addresses and routes from the kernel: ${describeError(error)}`);
       this.#scanAfter(this.#retryMs);
       this.#retryMs = nextBackOffMs(this.#retryMs, RETRY_MS, RETRY_MAX_MS);
     }
@@ -326,6 +326,11 @@ function toFailure(error: unknown): Omit<KernelStepFailure, 'step'> {
   const { code = 'EUNKNOWN' } = error as NodeJS.ErrnoException;
   // Node's messages begin with the code, and every report already states it.
   return { code, text: error.message.replace(`${code}: `, '') };
+}
+
+function describeError(error: unknown): string {
+  const { code, text } = toFailure(error);
+  return `${code} ${text}`;
 }
 
 if (parentPort) {
