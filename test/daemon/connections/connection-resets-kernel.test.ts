@@ -121,6 +121,8 @@ describe.skipIf(reason !== null)(`connections after a failover ${reason ?? ''}`,
     const active = eventsSince(0, 'package').findLast((it) => it.package === 'web' && it.to === 'running')!.node;
     if (active !== 'alpha') await move('web', 'alpha');
     await connectReaders();
+    // A node sends no final list for an address that it keeps.
+    await sleep(SHARED_WITHIN_MS);
     const since = lab.now();
     runOn(lab, 'alpha', `ip address add ${VIRTUAL_IPS[4]}/32 dev lo`);
     await move('web', 'gamma');
