@@ -38,12 +38,13 @@ export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerS
   if (now - peer.privateSilentFrom > SILENT_INTERVALS * heartbeatMs) peer.privateRunFrom = now;
   peer.privateSilentFrom = Math.max(peer.privateSilentFrom, now);
   if (peer.reroutedAt === null || now - peer.privateRunFrom < RECOVERY_INTERVALS * heartbeatMs) return;
+  // The alarm says that the private paths carry nothing, which is not true of a lossy one.
+  clearAlarm(context, alarmKey(peer));
   if (arePrivatePathsLossy(state, peer)) return;
   const forMs = now - peer.reroutedAt;
   peer.reroutedAt = null;
   if (peer.rerouteTold) logReroute(context, peer, 'public', 'private', 'heard-again', { forMs });
   peer.rerouteTold = false;
-  clearAlarm(context, alarmKey(peer));
 }
 
 /**

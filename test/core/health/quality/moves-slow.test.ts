@@ -229,6 +229,14 @@ test('heartbeats stay on the public network too for as long as the dedicated lin
   await inject('loss 5% alpha.hb0');
   await wait(15);
   for (let i = 0; i < 20; i++) expect(await wait(1).then(isRerouted)).toBe(true);
+  await inject('loss 100% beta.hb0');
+  await wait(1);
+  const alarms = async () => (await status()).alarms.map(({ what }) => what);
+  expect(await alarms()).toContain('rerouted');
+  await heal('loss 100% beta.hb0');
+  await wait(5);
+  expect(await alarms()).not.toContain('rerouted');
+  expect(await isRerouted()).toBe(true);
   await heal('loss 5% alpha.hb0');
   await wait(40);
   expect(await isRerouted()).toBe(false);
