@@ -160,3 +160,18 @@ test('S24: a node whose list of voters is outdated makes no claim about the node
   expect([status.membership!.voters.length, cluster.lab.currentOwner(WEB_ADDRESS)]).toEqual([4, 'alpha']);
   expect(serviceStates(status)[0]!.state).toBe('unknown');
 });
+
+test('S24: voters that boot without a majority of the nodes do not call a package down', async () => {
+  const cluster = await start([...NODES, 'delta', 'epsilon']);
+  const off = (node: string): Fault => ({ fault: 'power-off', node });
+  for (const node of ['epsilon', 'delta']) {
+    await cluster.lab.runCommand('alpha', ['node', 'halt', node]);
+    await cluster.lab.injectFault({ fault: 'stop', node });
+    await cluster.pass(3000, false);
+  }
+  for (const node of NODES) await cluster.lab.injectFault(off(node));
+  for (const node of PAIR) await cluster.lab.clearFault(off(node));
+  await cluster.pass(4000, false);
+  expect((await cluster.lab.status('alpha'))!.membership).toMatchObject({ voters: NODES, waitingFor: 'boot' });
+  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'unknown', cause: 'quorum' });
+});

@@ -230,10 +230,11 @@ function assessWithoutQuorum(status: NodeStatus): Finding {
   const listed = [node, '@arbiter', ...peers.map((peer) => peer.node)];
   silent.push(...voters.filter((name) => !listed.includes(name)));
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
+  // After a boot, this node cannot know whether the others were forced to go on without it.
+  const mayBeLeftOut = membership?.isLeftOut === true || membership?.waitingFor === 'boot';
   // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
   // Otherwise the unreachable nodes need a majority, or the support of nodes that this one does reach.
-  const mayServe =
-    silent.length > 0 && (voters.length <= 2 || membership?.isLeftOut === true || 2 * votes > voters.length);
+  const mayServe = silent.length > 0 && (voters.length <= 2 || mayBeLeftOut || 2 * votes > voters.length);
   if (!mayServe) return down('quorum', 'the cluster has no quorum');
   if (membership?.voters?.length === 0 && !hasNodeAlarm(status, 'state-lost'))
     return outsideCluster(`${node} has not joined the cluster yet, and cannot reach ${silent.join(', ')}`);
