@@ -93,8 +93,8 @@ export class NoFalseDowntimeInvariant implements Invariant {
       for (const { node, intervals } of views)
         for (const [i, { kind, from, to, marks }] of intervals.entries()) {
           const isReported = kind === 'out' && outages.some((it) => it.from < to && it.to > from);
-          // A planned stop counts from its first command, and the observer may stall before that command takes effect.
-          const isCutShort = marks[0]!.phase === 'halting' && intervals[i + 1]?.kind === 'unknown';
+          // An outage counts from a stop command or a last heartbeat, and its observer may stop before clients notice it.
+          const isCutShort = intervals[i + 1]?.kind === 'unknown';
           const until = isCutShort ? to + this.#facts.cluster.timing.nodeTimeoutMs : to;
           if (!isReported || to <= from || !this.#wasServed(pkg, from, until)) continue;
           const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
