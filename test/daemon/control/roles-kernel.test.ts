@@ -30,6 +30,7 @@ type RoleName = keyof typeof ROLES;
 const WITHOUT_ROLES = [
   'arbiter:serve',
   'demo',
+  'init',
   'join',
   'scenario:explore',
   'scenario:list',
