@@ -387,7 +387,7 @@ describe('required listings', () => {
         '.gitattributes',
         '.gitignore',
       ],
-      ...['eslint.config.js', 'vitest.config.ts', '.prettierrc.json', '.prettierignore', '.npmrc', 'debian', 'systemd'],
+      ...['.oxlintrc.json', '.oxfmtrc.json', 'vitest.config.ts', '.npmrc', 'debian', 'systemd'],
     ];
     expect(top.filter((name) => !allowed.includes(name))).toEqual([]);
   });

@@ -20,7 +20,9 @@ export type SerialInput = Extract<Input, { kind: 'serial-received' | 'serial-cha
 export type SerialLineStateInput = Extract<Input, { kind: 'serial-changed' }>;
 
 export type SerialThreadEvent =
-  SerialLineStateInput | { kind: 'serial-read'; bytes: Uint8Array } | { kind: 'serial-lost'; frames: number };
+  | SerialLineStateInput
+  | { kind: 'serial-read'; bytes: Uint8Array }
+  | { kind: 'serial-lost'; frames: number };
 
 export type MessageToSerialThread = MessageToThread<SerialFrame>;
 export type MessageFromSerialThread = MessageFromThread<SerialThreadEvent>;

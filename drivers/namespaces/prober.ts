@@ -47,7 +47,8 @@ interface ProberLine {
 
 /** The start of a round of ownership probes, or one reply in that round (prober/watcher.c). */
 export type AddressOwnerProbeReport =
-  { round: number; asked: number } | { round: number; who: string; at: number; mac: string };
+  | { round: number; asked: number }
+  | { round: number; who: string; at: number; mac: string };
 
 interface Gap {
   from: number;

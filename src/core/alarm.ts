@@ -6,7 +6,11 @@ import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 
 export type PlacementAlarm =
-  'package-down' | 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves' | 'adoptive-not-ready';
+  | 'package-down'
+  | 'net-down-nowhere-to-go'
+  | 'check-failed-nowhere-to-go'
+  | 'too-many-moves'
+  | 'adoptive-not-ready';
 
 export interface PlacementFacts {
   package: string;
@@ -76,7 +80,8 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   locked: { net: string; from: string; why: string[] };
   'standby-unfit': AlarmFacts['locked'] | { net: string; nic: string; faults: StandbyFault[] };
   unsuitable:
-    { net: string; why: string[] } | { package: string; address: string; on: string; cause: UnanswerableCause };
+    | { net: string; why: string[] }
+    | { package: string; address: string; on: string; cause: UnanswerableCause };
   'rival-manager': {
     net?: string;
     package?: string;

@@ -102,7 +102,8 @@ export type ClusterRequest =
 
 /** The response to an operator request. `no-quorum` means that no node may make a decision at the moment. */
 export type OperatorAnswer =
-  { ok: true; text: string; data?: unknown } | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };
+  | { ok: true; text: string; data?: unknown }
+  | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };
 
 /**
  * The kinds of move that wait until subscribed programs are ready: operator commands, an automatic failback, and a

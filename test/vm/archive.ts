@@ -12,7 +12,10 @@ const S_IFLNK = 0o120000;
 
 /** The content at one path of the archive: a file from this host, a text, a symbolic link or a folder. */
 export type CpioEntry =
-  { file: string; mode: number } | { text: string; mode: number } | { link: string } | { folder: true };
+  | { file: string; mode: number }
+  | { text: string; mode: number }
+  | { link: string }
+  | { folder: true };
 
 const pad4 = (length: number): number => (4 - (length % 4)) % 4;
 const hex8 = (n: number): string => n.toString(16).toUpperCase().padStart(8, '0');

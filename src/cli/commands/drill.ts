@@ -8,11 +8,7 @@ import { parseClusterFile } from '../../config/parse.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { createPreDrillCopier } from '../../companion/copy/before-drill.js';
 import { DrillCalendar } from '../../companion/drill/calendar.js';
-import {
-  LiveFailoverDrill as LiveFailoverDrill,
-  drillDowntimeLimit,
-  type DrillResult,
-} from '../../companion/drill/drill.js';
+import { LiveFailoverDrill, drillDowntimeLimit, type DrillResult } from '../../companion/drill/drill.js';
 import { withDrillSchedule } from '../../companion/drill/plan-text.js';
 import { formatDrillResult } from '../../companion/drill/result-text.js';
 import { createDrillEnvironment } from '../../companion/drill/drill-environment.js';

@@ -8,7 +8,15 @@ export type AccessLevel = 'watch' | 'steer';
 
 /** The IDs of the page elements that the server renders. */
 export type PageRegionId =
-  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
+  | 'title'
+  | 'watchers'
+  | 'verdict'
+  | 'facts'
+  | 'drawing'
+  | 'nodes'
+  | 'packages'
+  | 'hearing'
+  | 'faults';
 
 /** One line of the response to `POST /live`. At least one is sent every second. */
 export interface LiveUpdate {

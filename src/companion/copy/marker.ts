@@ -119,7 +119,14 @@ export function whySourceFilesAreSuspect({ mark, mount, files }: DirectoryScan):
  * - `displaced`: The directory is gone, or is on another file system.
  */
 export type ReplicaState =
-  'current' | 'behind' | 'half-copied' | 'unmarked' | 'changed' | 'ahead' | 'cut-off' | 'displaced';
+  | 'current'
+  | 'behind'
+  | 'half-copied'
+  | 'unmarked'
+  | 'changed'
+  | 'ahead'
+  | 'cut-off'
+  | 'displaced';
 
 export function compareReplicaWithSource(
   { mark, fingerprint, mount, files }: DirectoryScan,

@@ -72,7 +72,11 @@ export interface ExecDestination {
 }
 
 export type NotifyDestination =
-  WebhookDestination | MailDestination | SyslogDestination | SnmpDestination | ExecDestination;
+  | WebhookDestination
+  | MailDestination
+  | SyslogDestination
+  | SnmpDestination
+  | ExecDestination;
 
 export interface NotifyFilter {
   /** The lowest severity that is sent. It defaults to `info`. */

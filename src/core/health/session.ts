@@ -28,7 +28,10 @@ const LIVE_WITHIN_INTERVALS = 1.5;
 
 export type SessionRejection = 'retired' | 'unproven' | 'copied';
 export type PollSessionDropReason =
-  'poll-loop' | 'poll-foreign-incarnation' | 'poll-stale' | `poll-${SessionRejection}`;
+  | 'poll-loop'
+  | 'poll-foreign-incarnation'
+  | 'poll-stale'
+  | `poll-${SessionRejection}`;
 
 /**
  * Checks that a NIC test frame is not a replay, and comes from the daemon instance that this node has accepted for the

@@ -154,7 +154,9 @@ export function checkDiskWriteForConflicts(
 }
 
 export type DiskWriteResult =
-  { is: 'won' } | { is: 'lost' } | { is: 'unclear'; why: ArbiterFailureReason; text: string };
+  | { is: 'won' }
+  | { is: 'lost' }
+  | { is: 'unclear'; why: ArbiterFailureReason; text: string };
 
 const WON: DiskWriteResult = { is: 'won' };
 const LOST: DiskWriteResult = { is: 'lost' };

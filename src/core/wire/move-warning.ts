@@ -11,7 +11,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
 export type MoveWarningMessage = { package: string } & (
   | /** Tells all nodes that a program on the sender listens for moves and may need `withinMs` to get ready. */
     { is: 'listening'; withinMs: Ms }
-    /** The coordinator announces a move. `to` is null if no node can receive the package. */
+  /** The coordinator announces a move. `to` is null if no node can receive the package. */
   | { is: 'warning'; id: string; order: MoveOrder; from: string; to: string | null }
   /**
    * Tells the coordinator that the programs that were warned of the move are ready for it. `lateMs` is the timeout that

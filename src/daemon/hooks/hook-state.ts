@@ -8,7 +8,14 @@ import { hasReleasedAddresses } from '../connections/reset-conditions.js';
 export type ObservedNode = Pick<Node, 'state' | 'cluster' | 'options' | 'healthFor'>;
 
 export type HookCause =
-  'serving' | 'not-serving' | 'lease-over' | 'net-down' | 'check-failed' | 'program-failed' | 'stop' | 'removed';
+  | 'serving'
+  | 'not-serving'
+  | 'lease-over'
+  | 'net-down'
+  | 'check-failed'
+  | 'program-failed'
+  | 'stop'
+  | 'removed';
 
 export interface CausedState {
   state: HookState;

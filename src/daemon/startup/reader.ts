@@ -52,7 +52,9 @@ export interface ConfigReaderResults {
  * internal error.
  */
 export type ConfigReaderReply =
-  { answer: ConfigReaderResults[ConfigReaderRequest['ask']] } | { refused: string } | { failed: string };
+  | { answer: ConfigReaderResults[ConfigReaderRequest['ask']] }
+  | { refused: string }
+  | { failed: string };
 
 /** Starts the reader process, sends it one request, and returns the result. Throws `StartupError`. */
 export function runConfigReaderProcess<Q extends ConfigReaderRequest>(

@@ -12,7 +12,10 @@ export interface Advice {
 
 /** Identifies what a finding is about, such as `node beta`, `nics alpha` or `alarm no-quorum`. It need not be unique. */
 export type Topic =
-  `${'alarm' | 'node' | 'nics' | 'nic-lock' | 'lock' | 'package'} ${string}` | 'quorum' | 'maintenance' | 'impaired';
+  | `${'alarm' | 'node' | 'nics' | 'nic-lock' | 'lock' | 'package'} ${string}`
+  | 'quorum'
+  | 'maintenance'
+  | 'impaired';
 
 export interface Finding extends Fact, Advice {
   /** A few words for a heading. */

@@ -10,7 +10,10 @@ import type { ConnectivityMatrix } from '../../../src/core/health/connectivity.j
 import type { PingTargetEvidence } from '../../../src/core/health/target.js';
 
 export type Fault =
-  { kind: 'in' | 'out' | 'both'; at: string } | { kind: 'trunk' } | { kind: 'target' } | { kind: 'switch'; at: string };
+  | { kind: 'in' | 'out' | 'both'; at: string }
+  | { kind: 'trunk' }
+  | { kind: 'target' }
+  | { kind: 'switch'; at: string };
 
 export interface FaultCase {
   wiring: string;

@@ -42,7 +42,9 @@ export type ResponseMessage =
   | { type: 'abort'; id: number };
 
 export type CompanionMessage =
-  { type: 'listen'; settings: ListenSettings } | { type: 'renew'; tls: TlsCredentials } | ResponseMessage;
+  | { type: 'listen'; settings: ListenSettings }
+  | { type: 'renew'; tls: TlsCredentials }
+  | ResponseMessage;
 
 export type HttpProcessMessage =
   | { type: 'listening' }

@@ -4,7 +4,8 @@ import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 
 /** The states from the worst to the best. Each is also a class in the style sheet. */
 export const PATH_STATES = ['dead', 'lossy', 'slow', 'congested', 'unknown', 'clean'] as const satisfies readonly (
-  PathState | 'unknown'
+  | PathState
+  | 'unknown'
 )[];
 
 /** A path without a row is unknown. */

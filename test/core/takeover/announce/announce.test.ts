@@ -328,7 +328,8 @@ describe('announceRate', () => {
 });
 
 type Move =
-  { do: 'announce' | 'withdraw' | 'lose'; address: string; nic: string; net: string } | { do: 'wait'; ms: number };
+  | { do: 'announce' | 'withdraw' | 'lose'; address: string; nic: string; net: string }
+  | { do: 'wait'; ms: number };
 
 const move: fc.Arbitrary<Move> = fc.oneof(
   fc.record({
