@@ -47,6 +47,12 @@ function scenarioSteps(): Step[] {
     .map(({ name }) => ({ name: `scenario/${name}`, command: [...SCENARIO, 'run', name, '--on', 'kernel'] }));
 }
 
+function guestStep(name: string): Step {
+  const step = { name: `vm/${name}`, command: ['node', 'dist/test/vm/run.js', name] };
+  // In full, these two take up to 35 minutes, and their later rounds only repeat the first.
+  return ['nfs', 'postgresql'].includes(name) ? { ...step, env: { BATON_REPEAT: '0.35' } } : step;
+}
+
 function debianSteps(release: string, suite: string, parts: string[]): Step[] {
   return parts.map((part) => ({
     name: `${release}/${part}`,
@@ -61,7 +67,7 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     ...vitestSteps(seed, pictures),
     ...explorerSteps(seed),
     ...scenarioSteps(),
-    ...VM_CASE_NAMES.map((name) => ({ name: `vm/${name}`, command: ['node', 'dist/test/vm/run.js', name] })),
+    ...VM_CASE_NAMES.map(guestStep),
     ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),
     ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
     { name: 'sanitizers', command: ['test/sanitizers.sh'] },

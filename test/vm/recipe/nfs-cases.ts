@@ -4,13 +4,14 @@
  * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml, docs/samples/nfs-pair.yaml
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../repetitions.js';
 import type { RecipeCase } from '../case.js';
 import type { RecipeLab } from './lab.js';
 import { NfsClients } from './nfs-clients.js';
 import { BATON, formatPauses, NFS_LAB, nfsPage, NfsSite, type NfsEvent } from './nfs-site.js';
 import { readDoc, replaced, stepsOf } from './page.js';
 
-/** These are ten planned moves, and five power losses that hit both nodes. */
+/** These are ten planned moves and five power losses. The first four events include each kind, and hit both nodes. */
 const EVENTS: readonly NfsEvent[] = [
   ...(['move', 'power-loss', 'there-and-back', 'power-loss', 'move', 'there-and-back', 'power-loss'] as const),
   ...(['there-and-back', 'power-loss', 'there-and-back', 'power-loss'] as const),
@@ -38,7 +39,7 @@ const recipe: RecipeCase = {
   name: 'nfs',
   title: 'clients of the NFS recipe keep their files, writes and locks through moves and power losses',
   lab: NFS_LAB,
-  run: (lab, report) => expectOnlyPauses(lab, report, EVENTS),
+  run: (lab, report) => expectOnlyPauses(lab, report, EVENTS.slice(0, repetitions(EVENTS.length))),
 };
 
 const reboot: RecipeCase = {

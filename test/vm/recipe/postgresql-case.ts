@@ -4,6 +4,7 @@
  * Proves: docs/recipes/postgresql.md, docs/samples/postgresql.yaml
  */
 import assert from 'node:assert/strict';
+import { repetitions } from '../../repetitions.js';
 import type { RecipeCase } from '../case.js';
 import { guestFile } from '../image.js';
 import { waitUntil, type Guest, type LabHost } from './host.js';
@@ -12,7 +13,7 @@ import { readDoc, replaced, stepsOf } from './page.js';
 
 const LOGIN = 'export PGHOST=10.77.0.100 PGUSER=shop PGPASSWORD=change-me';
 const LOG = '/run/commits.log';
-const ROUNDS = 5;
+const ROUNDS = repetitions(5);
 
 /** Runs guest/postgresql-writer, and judges the database only by what that client was told. */
 class Writer {
