@@ -65,7 +65,7 @@ echo 'timing: { nodeTimeout: 27s }' >> /etc/baton/cluster.yaml`;
 
 test.skipIf(!asRoot || !hasSystemd || !hasServers)(
   'a pair with a slow advert_int is cut over and back, and keepalived keeps running for IPVS (needs root, systemd, keepalived and haproxy)',
-  { timeout: 900_000, tags: 'release' },
+  { timeout: 900_000 },
   async () => {
     const pair = new LoadBalancerPair('keepalived');
     onTestFinished(() => pair.remove());

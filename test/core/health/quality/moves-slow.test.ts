@@ -69,34 +69,30 @@ async function start(story: Scenario) {
 }
 
 describe('with a standby interface', () => {
-  test(
-    'the addresses leave a lossy primary, return after five clean minutes, and after ten on a relapse',
-    { tags: 'release' },
-    async () => {
-      const { inject, heal, wait, nextMove, alarm, status } = await start(network({ nics: STANDBY }));
-      for (const minutes of [5, 10]) {
-        await inject('loss 20% alpha.eth0 out');
-        expect(await nextMove(15)).toBe('lossy alpha.eth1');
-        await wait(3);
-        expect(await alarm()).toMatch(
-          /^eth0 on alpha loses \d\d% of the frames that it sends\. Traffic has moved to eth1\. Clients are not affected$/,
-        );
-        for (const node of TWO) {
-          const known = await status(node);
-          const title = node === 'alpha' ? /using its standby/ : /eth0 on alpha loses frames/;
-          expect(interfaceFindings(known, [known]).map((it) => [title.test(it.title), it.fix])).toEqual([
-            [true, undefined],
-          ]);
-        }
-        await heal('loss 20% alpha.eth0 out');
-        expect(await nextMove(60 * minutes)).toBeUndefined();
-        expect([await alarm(), (await status()).nics[0]!.heldUntil]).toEqual([undefined, expect.any(Number)]);
-        expect(await nextMove(30)).toBe('switch-back alpha.eth0');
+  test('the addresses leave a lossy primary, return after five clean minutes, and after ten on a relapse', async () => {
+    const { inject, heal, wait, nextMove, alarm, status } = await start(network({ nics: STANDBY }));
+    for (const minutes of [5, 10]) {
+      await inject('loss 20% alpha.eth0 out');
+      expect(await nextMove(15)).toBe('lossy alpha.eth1');
+      await wait(3);
+      expect(await alarm()).toMatch(
+        /^eth0 on alpha loses \d\d% of the frames that it sends\. Traffic has moved to eth1\. Clients are not affected$/,
+      );
+      for (const node of TWO) {
+        const known = await status(node);
+        const title = node === 'alpha' ? /using its standby/ : /eth0 on alpha loses frames/;
+        expect(interfaceFindings(known, [known]).map((it) => [title.test(it.title), it.fix])).toEqual([
+          [true, undefined],
+        ]);
       }
-    },
-  );
+      await heal('loss 20% alpha.eth0 out');
+      expect(await nextMove(60 * minutes)).toBeUndefined();
+      expect([await alarm(), (await status()).nics[0]!.heldUntil]).toEqual([undefined, expect.any(Number)]);
+      expect(await nextMove(30)).toBe('switch-back alpha.eth0');
+    }
+  });
 
-  test('the addresses do not return into periodic bursts', { tags: 'release' }, async () => {
+  test('the addresses do not return into periodic bursts', async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
     await inject('loss 100% alpha.eth0 for 1s every 10s');
     await wait(60);
