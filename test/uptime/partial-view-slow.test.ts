@@ -175,3 +175,10 @@ test('S24: voters that boot without a majority of the nodes do not call a packag
   expect((await cluster.lab.status('alpha'))!.membership).toMatchObject({ voters: NODES, waitingFor: 'boot' });
   expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'unknown', cause: 'quorum' });
 });
+
+test('S24: half of the voters do not call a package down, because the other half may have been forced', async () => {
+  const cluster = await start([...NODES, 'delta']);
+  await cluster.lab.injectFault({ fault: 'split', groups: [PAIR, ['gamma', 'delta']] });
+  await cluster.pass(3000, false);
+  expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'unknown', severity: 'critical' });
+});

@@ -230,8 +230,9 @@ function assessWithoutQuorum(status: NodeStatus): Finding {
   const listed = [node, '@arbiter', ...peers.map((peer) => peer.node)];
   silent.push(...voters.filter((name) => !listed.includes(name)));
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
-  // After a boot, this node cannot know whether the others were forced to go on without it.
-  const mayBeLeftOut = membership?.isLeftOut === true || membership?.waitingFor === 'boot';
+  // An operator may have forced the nodes for which this one waits to go on without it.
+  const isWaiting = ['boot', 'voters', 'latest-state'].includes(membership?.waitingFor ?? '');
+  const mayBeLeftOut = isWaiting || membership?.isLeftOut === true;
   // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
   // Otherwise the unreachable nodes need a majority, or the support of nodes that this one does reach.
   const mayServe = silent.length > 0 && (voters.length <= 2 || mayBeLeftOut || 2 * votes > voters.length);
