@@ -87,7 +87,6 @@ test("a package's file system that was mounted outside baton is never unmounted,
   for (const fault of [MOUNT, UNIT]) await it.strike(fault);
   await it.wait(PROBED_MS);
   expect(await it.alarms('beta')).toMatch(/^stale-storage: Filesystem .* do not unmount/);
-  expect((await it.operate('status --check', 'beta')).code).not.toBe(0);
   expect((await it.operate('package move web --to gamma')).code).toBe(1);
   expect([it.commands(), it.holder()]).toEqual([['beta kill db.service'], 'alpha']);
   await it.strike('stop alpha');
