@@ -31,12 +31,14 @@ import {
   withFenceRecords,
 } from './fence.js';
 import type { FenceOperation } from './fence-state.js';
+import { leaseMs } from './lease-duration.js';
 import { isPlacementFrozen } from './maintenance.js';
 import { majorityLeaseEnd } from './role.js';
 import { clusterStateIfChangeable, nodeLostAt } from './proposal.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
+  minElectionTimeoutMs,
   NEVER,
   otherNodeNames,
   packageNames,
@@ -198,7 +200,10 @@ function isSilent({ env, state, election, now }: FencingContext, node: string): 
 function isToBeFenced(context: FencingContext, node: string): boolean {
   const { env, state, election, now } = context;
   if (fenceAgentsForNode(env.cluster, node).length === 0 || !isSilent(context, node)) return false;
-  if (now < earliestFenceAt(context, node) || now >= majorityLeaseEnd(env, state, election)) return false;
+  const [dueAt, leaseEnd] = [earliestFenceAt(context, node), majorityLeaseEnd(env, state, election)];
+  if (now < dueAt || now >= leaseEnd) return false;
+  // A lease outlasts the voters' promise, so a coordinator that they have not confirmed lately may have a successor.
+  if (leaseEnd - leaseMs(env.cluster.timing) < dueAt - minElectionTimeoutMs(env)) return false;
   if (isRemoved(context, node) || hasOtherFile(context, node)) return false;
   if (state.record.document !== null && isPlacementFrozen(state.record.document.orders)) return false;
   const placed = packagesPlacedOn(context, node);

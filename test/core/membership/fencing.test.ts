@@ -76,6 +76,14 @@ describe('when a node is fenced', () => {
     expect(agentRuns(one)).toEqual([]);
   });
 
+  test('a coordinator that may have a successor fences no node until a majority confirms it (seed 672139)', () => {
+    const one = runWithSilentNode(fencingFixture(), 500);
+    one.wakeUntil(one.now + 500).health.peers['beta']!.health = 'lost';
+    one.wakeUntil(one.now + 100);
+    expect([one.role, agentRuns(one)]).toEqual(['coordinator', []]);
+    expect(agentRuns(runWithSilentNode(one, 400))).toHaveLength(1);
+  });
+
   test('a node that announced its shutdown is not fenced', () => {
     const one = fencingFixture();
     one.health.peers['beta']!.health = 'left';
