@@ -88,7 +88,9 @@ export default class Init extends GenerateConfigCommand {
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     for (const note of draft.notes) this.logToStderr(`note: ${note}`);
     const wasRunning = (await readStatus(self)) !== null;
-    const starts = !wasRunning && !flags['no-start'];
+    // A container ends with its first process, and would take batond with it.
+    const endsContainer = process.pid === 1;
+    const starts = !wasRunning && !flags['no-start'] && !endsContainer;
     await allOrNothing(async (undo) => {
       if (before === null) createFiles(self.config, draft.text, cluster.key, undo);
       else if (draft.text !== before) {
@@ -104,6 +106,8 @@ export default class Init extends GenerateConfigCommand {
       if (starts) await this.start(cluster, self, undo);
       else if (wasRunning && draft.text !== before) await this.apply(self);
     });
+    if (endsContainer && !wasRunning)
+      this.log('batond was not started, because this container ends now. Start one with the command "baton daemon".');
     if (starts || (wasRunning && draft.text !== before)) await waitUntilSettled(cluster, self);
     return { ...draft, written: self.config, protection: await this.reportProtection(cluster, self) };
   }

@@ -120,6 +120,13 @@ exec ip netns exec ${lan.name.replace(/lan$/, '')}$1 unshare --uts sh -c 'hostna
     expect([tracesOn('alpha'), holders()]).toEqual([[], []]);
   });
 
+  test("as a container's first process, baton init does not start a batond that would end with it", async () => {
+    const text = await succeed('alpha', `unshare --pid --fork --mount-proc baton init ${VIP}`);
+    expect(text).toContain('batond was not started');
+    expect([readdirSync(fileOf('alpha', '')).sort(), holders()]).toEqual([['cluster.key', 'cluster.yaml'], []]);
+    rmSync(fileOf('alpha', ''), { recursive: true });
+  });
+
   test('baton init serves the address, reports a failing check, and lets a repetition correct it', async () => {
     expect(await succeed('alpha', `baton init ${VIP} --check tcp:81`)).toContain('the check tcp 81 fails now');
     const key = textOf('alpha', 'cluster.key');
