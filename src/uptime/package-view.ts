@@ -126,6 +126,7 @@ export function phaseOfUnservedPackage(
   if (hasNewPlacement && job?.state === 'starting') return 'starting';
   if (former !== null && packageStateOnNode(node, former.node, name)?.state === 'halting') return 'halting';
   if (job === undefined || job.state === 'suspended') return 'down';
+  if (job.state === 'halted' && placement.state === 'run' && !hasNewPlacement) return 'down';
   return placement.state === 'run' ? 'starting' : 'halting';
 }
 

@@ -43,6 +43,8 @@ interface PackageTrack {
   index: number;
   phase: PackageAvailabilityPhase;
   since: Ms;
+  /** The cause that was logged with `phase`. */
+  cause?: string;
   /** The node that serves the package, or served it last. */
   server: sight.ServingNode | null;
   /** The last time at which that node was known to be serving. */
@@ -352,6 +354,8 @@ export class PackageAvailabilityLogger {
     const isDecided = placement?.state === 'halt' || !sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (isDecided) return this.#reason(track, false);
     const isSuspended = sight.packageStateOnNode(this.#node, placement?.node ?? '', name)?.state === 'suspended';
+    // A package that starts again under the same placement is still down for the earlier reason.
+    if (phase === 'starting' && track.cause === 'lease-over') return { cause: track.cause };
     return { cause: isSuspended ? 'lease-over' : 'halt' };
   }
 
@@ -400,6 +404,7 @@ export class PackageAvailabilityLogger {
     // The next phase depends on this one, so the package must be examined again.
     this.#changed.add(track.pkg.name);
     track.phase = to;
+    track.cause = cause;
     track.since = since;
     if (!isOutagePhase(to)) track.announced = null;
   }

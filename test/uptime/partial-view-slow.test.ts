@@ -161,6 +161,21 @@ test('S24: a node whose list of voters is outdated makes no claim about the node
   expect(serviceStates(status)[0]!.state).toBe('unknown');
 });
 
+test('a package whose lease returns is not logged as stopped by the coordinator', async () => {
+  const cluster = await start(NODES);
+  const faults = ['beta', 'gamma'].map((node): Fault => ({ fault: 'freeze', node }));
+  for (const fault of faults) await cluster.lab.injectFault(fault);
+  await cluster.pass(1100, false);
+  for (const fault of faults) await cluster.lab.clearFault(fault);
+  await cluster.pass(2000, false);
+  const outage = cluster.journals['alpha']!.filter(({ event }) => event === 'service').slice(-3);
+  expect(outage.map(({ to, cause }) => (to === 'served' ? to : `${to} ${cause}`))).toEqual([
+    'down lease-over',
+    'starting lease-over',
+    'served',
+  ]);
+});
+
 test('S24: voters that boot without a majority of the nodes do not call a package down', async () => {
   const cluster = await start([...NODES, 'delta', 'epsilon']);
   const off = (node: string): Fault => ({ fault: 'power-off', node });
