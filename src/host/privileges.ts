@@ -22,6 +22,7 @@ export interface PrivilegeFinding {
 
 /** The capabilities' bit numbers (capabilities(7)). */
 const CAPABILITIES = { CAP_NET_ADMIN: 12, CAP_NET_RAW: 13 };
+const CAP_SYS_NICE = 23;
 /** A socket buffer size that is far above what any host allows without the privileged FORCE socket options. */
 const BUFFER_BYTES = 1 << 26;
 
@@ -51,10 +52,13 @@ export function checkPrivilegesIfRoot(cluster: Cluster, self: ClusterNode): Priv
   return process.getuid?.() === 0 ? checkProcessPrivileges(cluster, self) : [];
 }
 
-function lackingCapabilities(): string[] {
+function hasCapability(bit: number): boolean {
   const effective = /^CapEff:\s*([0-9a-f]+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
-  const held = BigInt(`0x${effective}`);
-  return Object.entries(CAPABILITIES).flatMap(([name, bit]) => (((held >> BigInt(bit)) & 1n) === 0n ? [name] : []));
+  return ((BigInt(`0x${effective}`) >> BigInt(bit)) & 1n) === 1n;
+}
+
+function lackingCapabilities(): string[] {
+  return Object.entries(CAPABILITIES).flatMap(([name, bit]) => (hasCapability(bit) ? [] : [name]));
 }
 
 /** Tries to open a packet socket, because a seccomp filter may deny it even if the capability is present. */
@@ -87,7 +91,11 @@ function priorityFindings({ timing }: Cluster, confinement: Confinement): Privil
   if (timing.nodeTimeoutMs >= TIMING_PROFILES.calm.nodeTimeoutMs || canUseRealTimeScheduling()) return [];
   const text =
     'batond cannot get real-time priority, so on a busy host it may renew its lease too late and briefly stop serving';
-  return [{ what: 'real-time', severity: 'warning', text, fix: PRIORITY_FIXES[confinement] }];
+  const isDeniedByGroup = confinement === 'container' && hasCapability(CAP_SYS_NICE);
+  const fix = isDeniedByGroup
+    ? `${CALM}. The container has SYS_NICE, but its control group may allow no real-time priority`
+    : PRIORITY_FIXES[confinement];
+  return [{ what: 'real-time', severity: 'warning', text, fix }];
 }
 
 /** Finds the sysctls that batond needs to change but cannot write. A sysctl that already has the right value is ignored. */

@@ -107,6 +107,13 @@ test('without a quorum, the status shows nothing from before the outage as curre
   );
 });
 
+test('`baton why` does not show the last check result of an offline node as current', () => {
+  const checks = { alpha: { passes: true }, beta: { passes: true } };
+  expect(packageDetailText({ ...web, checks }, withoutQuorum, noColors)).toContain(
+    '  checks    alpha passing, beta unknown',
+  );
+});
+
 test('the status says that a restarting node keeps its packages only if that node has any', () => {
   const status: NodeStatus = {
     ...withoutArbiter,

@@ -79,7 +79,7 @@ const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {
   'small-frames': 'only small frames pass',
   lossy: 'it loses frames',
   missed: 'it missed a poll frame',
-  waiting: 'its link has only just come up',
+  waiting: 'it has only just begun to work',
 };
 
 /** Returns the health for use in a sentence: "down (no carrier)". */

@@ -237,7 +237,7 @@ function noQuorum(context: PlacementStageContext): OperatorAnswer {
   const ignoredNode = describeIgnoredLiveNode(context);
   const fix =
     ignoredNode === null
-      ? 'Bring the missing nodes or the arbiter back online. To find out why they are missing, run: baton doctor'
+      ? 'Bring the missing voters back online. To see why they are missing, and how to go on without them, run: baton doctor'
       : `Fix this first: ${ignoredNode}`;
   return {
     ok: false,

@@ -29,7 +29,7 @@ export async function checkGateSupport(cluster: Cluster, self: ClusterNode): Pro
   const input = JSON.stringify(config);
   const { failure, stdout } = await runTool('unshare', ['--net', process.execPath, TRIAL], { input });
   if (failure === null) return findingsOfGateTrial(JSON.parse(stdout) as GateTrialResult, detectConfinement());
-  const text = `baton could not test whether the kernel accepts its nftables rules, because unshare ${failure}`;
+  const text = `baton could not test whether the kernel accepts its nftables rules, because it could not create a scratch network namespace (unshare ${failure})`;
   return [{ what: 'gate-untried', severity: 'note', text, fix: 'batond tests the rules when it starts' }];
 }
 

@@ -3,6 +3,7 @@ import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-hear
 import { crosses, nodeOf } from '../../core/health/quality/suspects.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
+import { servicesSummary, serviceStates } from '../alarm/service-state.js';
 import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';
 import { abbreviateList } from '../text/words.js';
 import { createFact } from './fact.js';
@@ -92,10 +93,15 @@ export function deadPathFindings(status: NodeStatus): Finding[] {
       return {
         ...createFact(status.node, 'paths-dead', { net }, `On network ${net}, ${faultObservation(fault)}.`),
         title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
+        ...(fault.kind === 'trunk' && status.packages.length > 0 && { effect: trunkEffect(status) }),
         action: placesToCheck(fault),
         covers: consequencesOf(status, fault),
       };
     });
+}
+
+function trunkEffect(status: NodeStatus): string {
+  return `${servicesSummary(serviceStates(status))} Clients whose way leads over the trunk may be cut off.`;
 }
 
 /** Frames under another key or configuration file are dropped, but they do arrive. */

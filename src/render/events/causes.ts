@@ -96,7 +96,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   'no-fit-standby': 'no standby interface is ready',
   unfinished: 'batond was interrupted during an earlier interface failover',
   unconfirmed: 'no other node confirmed the previous announcement',
-  rival: 'another host answered for the address',
+  rival: 'another node may also have answered for the address',
   settings: 'the kernel settings of the interface changed',
   leased: 'baton had added an address that may be the DHCP lease of another host',
   'raised-at-start': 'batond brought the interface up when it started',

@@ -1,5 +1,6 @@
 /** Formats the nodes, heartbeat paths and packages for `baton status`, `baton links` and `baton why`. */
 import { describeAlarms } from '../alarm/describe.js';
+import { isNodeOnline } from '../alarm/heard.js';
 import { serviceSentence, serviceStates, type ServiceState } from '../alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { explainCause } from '../events/causes.js';
@@ -273,7 +274,7 @@ export function packageDetailText(
     ...(pkg.drain === undefined ? [] : [`  draining  ${drainText(pkg.drain)}`]),
     ...(pkg.lastDrain === undefined ? [] : [`  drain     ${lastDrainText(pkg.lastDrain)}`]),
     ...(pkg.moveFallback === undefined ? [] : [`  moves     ${moveFallbackText(pkg.moveFallback)}`]),
-    ...(pkg.checks === undefined ? [] : [`  checks    ${checksText(pkg.checks, paint)}`]),
+    ...(pkg.checks === undefined ? [] : [`  checks    ${checksText(pkg.checks, status, paint)}`]),
     ...(pkg.priorities === undefined ? [] : [`  priority  ${prioritiesText(pkg.priorities)}`]),
     ...(pkg.failback === undefined ? [] : [`  failback  ${failbackText(pkg.failback)}`]),
     ...(pkg.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(pkg.programs, paint)}`]),
@@ -305,7 +306,7 @@ function programsText(programs: readonly ProgramStatus[], paint: Colorizer): str
     .join(', ');
 }
 
-function checksText(checks: NonNullable<PackageStatus['checks']>, paint: Colorizer): string {
+function checksText(checks: NonNullable<PackageStatus['checks']>, status: NodeStatus, paint: Colorizer): string {
   const stateText = (passes: boolean | null, fails: string | undefined): string =>
     passes === false
       ? paint.bad(fails === undefined ? 'failing' : `failing (${fails})`)
@@ -313,7 +314,11 @@ function checksText(checks: NonNullable<PackageStatus['checks']>, paint: Coloriz
         ? paint.warn('unknown')
         : paint.good('passing');
   return Object.entries(checks)
-    .map(([node, { passes, fails, isReplica }]) => `${node} ${isReplica ? 'is a replica' : stateText(passes, fails)}`)
+    .map(([node, { passes, fails, isReplica }]) => {
+      // The last result of an offline node is out of date.
+      if (!isNodeOnline(status, node)) return `${node} ${stateText(null, undefined)}`;
+      return `${node} ${isReplica ? 'is a replica' : stateText(passes, fails)}`;
+    })
     .join(', ');
 }
 

@@ -2,6 +2,9 @@ import { Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
 import type { OperatorResult } from '../../operator-request.js';
 
+const AFTER_FORCE =
+  'Connect each missing node to the network before you power it on, so that it learns of the forced quorum.';
+
 export default class ClusterRun extends ClusterOperationCommand {
   static override summary = 'Start the packages again after "baton cluster halt", or leave maintenance mode';
   static override description =
@@ -23,6 +26,9 @@ export default class ClusterRun extends ClusterOperationCommand {
   async run(): Promise<OperatorResult> {
     const { flags } = await this.parse(ClusterRun);
     const { force } = flags;
-    return this.sendAdminRequest(flags['run-dir'], { ask: 'cluster-run', force, dryRun: flags['dry-run'] });
+    const dryRun = flags['dry-run'];
+    const result = await this.sendAdminRequest(flags['run-dir'], { ask: 'cluster-run', force, dryRun });
+    if (force && !dryRun) this.log(AFTER_FORCE);
+    return result;
   }
 }

@@ -4,6 +4,7 @@ import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario
 import { addAddress } from '../../../../drivers/simulator/addresses.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
+import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';
 import { interfaceFindings } from '../../../../src/render/diagnosis/interface-findings.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { scenario, takeoverNetwork } from '../../../bench/network.js';
@@ -236,4 +237,12 @@ test('heartbeats stay on the public network too for as long as the dedicated lin
   await heal('loss 5% alpha.hb0');
   await wait(40);
   expect(await isRerouted()).toBe(false);
+});
+
+test('the effect of a cut trunk includes the clients behind it', async () => {
+  const { inject, wait, status } = await start(network({ nodes: THREE, nics: STANDBY }));
+  await inject('trunk left-right');
+  await wait(5);
+  const problem = diagnose(await status()).find(({ kind }) => kind === 'paths-dead');
+  expect(problem?.effect).toMatch(/is being served by alpha\. Clients .* may be cut off\.$/);
 });
