@@ -69,9 +69,10 @@ function findings(issue: z.core.$ZodIssue, describeUnknown: UnknownNameDescriber
     return [{ path, text: `this required key is missing; expected ${issue.message}` }];
   }
   const shownPath = pathWithoutSecrets(path, issue.input !== null);
-  return [
-    { path, shownPath, text: `found ${describeValueWithoutSecrets(path, issue.input)}; expected ${issue.message}` },
-  ];
+  const isFragment = issue.input === null && shownPath.at(-1) !== path.at(-1);
+  const hint = isFragment ? '. Inside { }, a comma ends a value, so put a value with a comma in quotes' : '';
+  const text = `found ${describeValueWithoutSecrets(path, issue.input)}; expected ${issue.message}${hint}`;
+  return [{ path, shownPath, text }];
 }
 
 /**

@@ -10,6 +10,8 @@ import { isStorageResource } from '../schema/program-schema.js';
 const WATCHDOG_MIN_MS = 10_000;
 /** Matches a `device` parameter of the Filesystem agent that names a disk, rather than `tmpfs` or a file server. */
 const DISK = /^(?:\/dev\/|-[LU]|LABEL=|UUID=)/;
+/** Matches /dev/GROUP/VOLUME, but not the other directories of block devices. */
+const LOGICAL_VOLUME = /^\/dev\/(?!(?:mapper|md|drbd|cciss|block|etherd)\/)([^/]+)\/[^/]+$/;
 
 export function checkStorageSettings(cluster: Cluster): ConfigFinding[] {
   const { packages, fenceAgents, watchdog } = cluster;
@@ -88,6 +90,7 @@ export function findStorageWarnings(cluster: Cluster): ConfigFinding[] {
   const found = cluster.packages.flatMap((pkg) =>
     pkg.exclusive ? [...warnWithoutFencing(cluster, pkg), ...warnWithoutMonitor(pkg)] : warnNonExclusiveStorage(pkg),
   );
+  found.push(...cluster.packages.flatMap(warnOtherVolumeGroup));
   if ((cluster.watchdog?.timeoutMs ?? Infinity) < WATCHDOG_MIN_MS)
     found.push({
       path: ['watchdog', 'timeout'],
@@ -109,6 +112,18 @@ function warnWithoutMonitor({ name, resources }: Package): ConfigFinding[] {
     if (it.kind === 'address' || it.kind === 'service' || it.warm || it.commands.monitor) return [];
     const text = `program ${it.name} has no monitor command, so baton cannot verify that it has stopped or detect that it was started by hand; use an exec resource with a monitor command`;
     return [{ path: ['packages', name, 'resources', i], text }];
+  });
+}
+
+function warnOtherVolumeGroup({ name, resources }: Package): ConfigFinding[] {
+  const parameter = (it: Package['resources'][number], type: string, key: string): string | undefined =>
+    it.kind === 'ocf' && it.ocf!.type === type ? it.ocf!.parameters[key] : undefined;
+  const activated = resources.flatMap((it) => parameter(it, 'LVM-activate', 'vgname') ?? []);
+  return resources.flatMap((it, i): ConfigFinding[] => {
+    const group = LOGICAL_VOLUME.exec(parameter(it, 'Filesystem', 'device') ?? '')?.[1];
+    if (group === undefined || activated.length === 0 || activated.includes(group)) return [];
+    const text = `this device is in the volume group ${group}, but package ${name} activates only ${activated.join(', ')}; correct the device or vgname`;
+    return [{ path: ['packages', name, 'resources', i, 'ocf'], text }];
   });
 }
 

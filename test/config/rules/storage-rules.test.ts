@@ -7,6 +7,8 @@ import { ocfAgentResource, storageConfigText } from '../storage-file.js';
 
 const DISK = ocfAgentResource('Filesystem', 'directory: /srv');
 const fence = (more: string): string => `fenceAgents: [{ command: [/pdu], ${more} }]`;
+const onVolume = (device: string): string =>
+  `${ocfAgentResource('LVM-activate', 'vgname: db')}, ${ocfAgentResource('Filesystem', `device: ${device}`)}`;
 
 test.each([
   [DISK, '', 'quorum: none', 'both nodes would start the exclusive package db'],
@@ -20,6 +22,7 @@ test.each([
   [`${DISK}, { script: /s, warm: true }`, '', '', 'move it to the top'],
   ['{ route: "default via 10.0.0.1; reboot" }', 'exclusive: false', '', 'arguments for ip(8)'],
   ['{ route: via 10.0.0.1 table 100 }', 'exclusive: false', '', 'arguments for ip(8)'],
+  [ocfAgentResource('exportfs', 'options: rw,sync'), '', '', 'put a value with a comma in quotes'],
   ['{ ocf: { agent: "ocf:..:x" } }', 'exclusive: false', '', 'an OCF agent such as'],
 ])('an unsafe or invalid storage configuration is rejected: %s %s %s', (resources, keys, top, text) => {
   expect(() => parseCluster(storageConfigText(resources, keys, top))).toThrow(text);
@@ -30,6 +33,9 @@ test.each([
   [DISK, 'onLeaseLoss: reboot', 'watchdog: {}', /^$/],
   [DISK, '', fence('cuts: ports'), /no fence agent cuts the power or storage of alpha, beta, .* baton node fenced/],
   [DISK, '', fence('cuts: storage, nodes: alpha'), /no fence agent cuts the power or storage of beta, /],
+  [onVolume('/dev/db/data'), '', fence('cuts: power'), /^$/],
+  [onVolume('/dev/mapper/secret'), '', fence('cuts: power'), /^$/],
+  [onVolume('/dev/vg0/data'), '', fence('cuts: power'), /volume group vg0, but package db activates only db/],
   [DISK, 'exclusive: false', '', /two nodes may use the storage at once/],
   [`${DISK}, { script: /s }`, '', fence('cuts: power'), /^program s has no monitor/],
 ])(
