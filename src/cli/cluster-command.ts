@@ -18,6 +18,9 @@ export const forceMoveFlag = {
   force: Flags.boolean({ description: 'Proceed even if no destination is ready, which can cause an outage' }),
 };
 
+/** Without a terminal, only a request that takes longer than this shows its progress. */
+const QUIET_FOR_MS = 10_000;
+
 export abstract class ClusterOperationCommand extends BatonCommand {
   /**
    * Sends the request and prints the response, or throws `CommandFailure` with the reason if it is refused. The response
@@ -28,9 +31,18 @@ export abstract class ClusterOperationCommand extends BatonCommand {
       const line = new ProgressLine();
       const answered = new AbortController();
       const startedAt = performance.now();
-      if (process.stderr.isTTY && !this.jsonEnabled()) void this.printProgress(control, line);
-      if (!this.jsonEnabled()) void showDrains(control, line, answered.signal);
+      let timer: NodeJS.Timeout | undefined;
+      if (!this.jsonEnabled()) {
+        if (process.stderr.isTTY) void this.printProgress(control, line);
+        else
+          timer = setTimeout(() => {
+            this.logToStderr('The request is still in progress.');
+            void this.printProgress(control, line);
+          }, QUIET_FOR_MS);
+        void showDrains(control, line, answered.signal);
+      }
       const result = await sendOperatorRequest(control, undefined, request).finally(() => {
+        clearTimeout(timer);
         answered.abort();
         line.end();
       });
