@@ -389,7 +389,7 @@ function move(
     }
   }
   const along = here === null ? [] : packagesOn(snapshot, here).filter((pkg) => dependsOn(snapshot, pkg, candidate));
-  return planMoves(snapshot, [candidate, ...along], to === undefined ? null : [to], `no other node can take over`);
+  return planMoves(snapshot, [candidate, ...along], to);
 }
 
 /** Returns whether the node is alive or only suspect. What a lost node last reported about its packages is stale. */
@@ -406,16 +406,9 @@ export function isRunningOnNode(snapshot: ClusterSnapshot, name: string, node: s
   return job.epoch === null || compareVersions(job.epoch, placement.epoch) === 0;
 }
 
-/**
- * Plans to move all of these packages to one of `nodes`, or to any of their other nodes if that is null. Either all of
- * them move or none does.
- */
-function planMoves(
-  snapshot: ClusterSnapshot,
-  moved: readonly Package[],
-  nodes: string[] | null,
-  refusalPrefix: string,
-): PlanningResult {
+/** Plans to move all of these packages to `to`, or else to any of their other nodes. Either all move or none does. */
+function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: string | undefined): PlanningResult {
+  const refusalPrefix = to === undefined ? 'no other node can take over' : `${to} cannot take over`;
   let { orders } = snapshot.document;
   const placements: Placements = { ...snapshot.document.placements };
   const targets: OperatorRequestTask['targets'] = {};
@@ -433,13 +426,13 @@ function planMoves(
         ? `${name} is stopped. To start it, run: baton package start ${name}`
         : null;
     const forbids =
-      refusal ?? whyForbidden(snapshot, candidate, candidate.failover === 'never' ? (nodes?.[0] ?? '') : undefined);
+      refusal ?? whyForbidden(snapshot, candidate, candidate.failover === 'never' ? (to ?? '') : undefined);
     if (forbids !== null) {
       refused.push(forbids);
       continue;
     }
     const bound = dependencyNode(placements, candidate);
-    const others = (nodes ?? candidate.nodes).filter((node) => node !== here);
+    const others = (to === undefined ? candidate.nodes : [to]).filter((node) => node !== here);
     const allowed = bound === null ? others : others.filter((node) => node === bound.node);
     const chosen = chooseBestNode({ snapshot, orders, placements, candidate }, allowed, { byOperator: true });
     const lost =
@@ -487,12 +480,12 @@ function takeover(snapshot: ClusterSnapshot, node: string, here: string): Planni
     return { refused: `${node} is this node. To move its packages to other nodes, run: baton surrender` };
   const moved = packagesOn(snapshot, node);
   if (moved.length === 0) return { done: `${node} is not running any packages` };
-  return planMoves(snapshot, moved, [here], `${here} cannot take over`);
+  return planMoves(snapshot, moved, here);
 }
 
 function surrender(snapshot: ClusterSnapshot, here: string, to: string | undefined): PlanningResult {
   if (to === here) return { refused: `${here} is this node. Name a different node with --to` };
   const moved = packagesOn(snapshot, here);
   if (moved.length === 0) return { done: `${here} is not running any packages` };
-  return planMoves(snapshot, moved, to === undefined ? null : [to], `no other node can take over`);
+  return planMoves(snapshot, moved, to);
 }

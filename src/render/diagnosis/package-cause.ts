@@ -189,7 +189,8 @@ function explainPlacement(context: PackageContext): PackageCause {
   if (fix !== undefined && !hasBetterFix) return { ...found, fix, action: repair?.action };
   const details = `run \`baton why ${pkg.name}\`.`;
   const isRecovering = service.state === 'down' && pkg.obstacle?.requests?.length === 0;
-  if (isRecovering) return { ...found, action: `baton is restoring the package. If this lasts, ${details}` };
+  if (isRecovering)
+    return { ...found, action: `Wait while baton starts or moves the package. If this lasts, ${details}` };
   return { ...found, ...(repair ?? { action: `For details, ${details}` }) };
 }
 

@@ -278,6 +278,9 @@ export function packageDetailText(
     ...(pkg.priorities === undefined ? [] : [`  priority  ${prioritiesText(pkg.priorities)}`]),
     ...(pkg.failback === undefined ? [] : [`  failback  ${failbackText(pkg.failback)}`]),
     ...(pkg.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(pkg.programs, paint)}`]),
+    ...(pkg.programs === undefined || (pkg.node ?? node) === node
+      ? []
+      : [`            to see those on ${pkg.node}, run this command there`]),
     ...(pkg.reasons ?? []).map(
       (reason, i) => `  ${i === 0 ? 'reason    at the time of the decision:' : 'earlier  '} ${reasonText(reason)}`,
     ),

@@ -71,13 +71,13 @@ describe('planning an operator request', () => {
       what: 'a move to a node that is out of service is refused',
       request: move('beta'),
       told: { placements, orders: { haltedNodes: ['beta'] } },
-      says: 'refused: no other node can take over web: an operator took beta out of service',
+      says: 'refused: beta cannot take over web: an operator took beta out of service',
     },
     {
       what: 'a move to a node outside the node list of the package is refused',
       request: move('gamma'),
       told: { placements, packages: [makePackage('web', { nodes: ['alpha', 'beta'] })] },
-      says: 'refused: no other node can take over web: gamma is not in the node list of web',
+      says: 'refused: gamma cannot take over web: gamma is not in the node list of web',
     },
     {
       what: 'a repeated move is reported as done if another coordinator completed it',
@@ -164,7 +164,7 @@ describe('planning an operator request', () => {
       what: 'a move to an online node that is being fenced is refused (seed 204080)',
       request: move('beta'),
       told: { placements, nodes: { beta: { isBeingShut: true } } },
-      says: 'refused: no other node can take over web: beta is being fenced',
+      says: 'refused: beta cannot take over web: beta is being fenced',
     },
     {
       what: 'a start of a running package is reported as already done',
@@ -395,7 +395,7 @@ describe('requests for packages with dependencies or exclusions', () => {
       what: 'a move is refused if a running dependent could not follow',
       request: move('alpha'),
       told: { packages, placements: ['web@gamma', 'mail@gamma', 'wiki@alpha'] },
-      says: 'refused: no other node can take over web: mail cannot run there: alpha runs wiki, and the two packages exclude each other',
+      says: 'refused: alpha cannot take over web: mail cannot run there: alpha runs wiki, and the two packages exclude each other',
     },
     {
       what: 'a move takes the dependents along, even those with manual failover',
