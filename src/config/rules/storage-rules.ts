@@ -2,9 +2,10 @@
  * Checks the settings that are required if a package is exclusive (unsafe to run on two nodes at once), and warns of
  * the consequences of missing ones (docs/configuring/storage.md).
  */
-import type { Cluster, FenceAgent, Package } from '../cluster.js';
+import type { Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 import { isStorageResource } from '../schema/program-schema.js';
+import { isProgramResource, volumeGroupOf } from './storage-order.js';
 
 /** The shortest watchdog timeout that leaves time for a restart of batond on a busy host. */
 const WATCHDOG_MIN_MS = 10_000;
@@ -12,6 +13,9 @@ const WATCHDOG_MIN_MS = 10_000;
 const DISK = /^(?:\/dev\/|-[LU]|LABEL=|UUID=)/;
 /** Matches /dev/GROUP/VOLUME, but not the other directories of block devices. */
 const LOGICAL_VOLUME = /^\/dev\/(?!(?:mapper|md|drbd|cciss|block|etherd)\/)([^/]+)\/[^/]+$/;
+
+const mountedDeviceOf = (it: PackageResource): string | undefined =>
+  it.kind === 'ocf' && it.ocf!.type === 'Filesystem' ? it.ocf!.parameters['device'] : undefined;
 
 export function checkStorageSettings(cluster: Cluster): ConfigFinding[] {
   const { packages, fenceAgents, watchdog } = cluster;
@@ -58,7 +62,7 @@ function packageFindings({ quorum, watchdog }: Cluster, { name, exclusive, onLea
 function sharedDisks(packages: readonly Package[]): ConfigFinding[] {
   const uses = packages.flatMap((pkg) =>
     pkg.resources.flatMap((it, i) => {
-      const device = it.kind === 'ocf' && it.ocf!.type === 'Filesystem' ? it.ocf!.parameters['device'] : undefined;
+      const device = mountedDeviceOf(it);
       return device !== undefined && DISK.test(device) ? { pkg, device, i } : [];
     }),
   );
@@ -116,11 +120,9 @@ function warnWithoutMonitor({ name, resources }: Package): ConfigFinding[] {
 }
 
 function warnOtherVolumeGroup({ name, resources }: Package): ConfigFinding[] {
-  const parameter = (it: Package['resources'][number], type: string, key: string): string | undefined =>
-    it.kind === 'ocf' && it.ocf!.type === type ? it.ocf!.parameters[key] : undefined;
-  const activated = resources.flatMap((it) => parameter(it, 'LVM-activate', 'vgname') ?? []);
+  const activated = resources.filter(isProgramResource).flatMap((it) => volumeGroupOf(it) ?? []);
   return resources.flatMap((it, i): ConfigFinding[] => {
-    const group = LOGICAL_VOLUME.exec(parameter(it, 'Filesystem', 'device') ?? '')?.[1];
+    const group = LOGICAL_VOLUME.exec(mountedDeviceOf(it) ?? '')?.[1];
     if (group === undefined || activated.length === 0 || activated.includes(group)) return [];
     const text = `this device is in the volume group ${group}, but package ${name} activates only ${activated.join(', ')}; correct the device or vgname`;
     return [{ path: ['packages', name, 'resources', i, 'ocf'], text }];
