@@ -133,6 +133,7 @@ export default class Join extends GenerateConfigCommand {
     if (isNew) remote(replaceFileScript(path, remoteFile), draft.text);
     const done = this.writeOrPrint(draft, path);
     if (isNew) this.log(`Also updated the file on ${host}.`);
+    this.log(`The cluster key of ${host} is now in ${cluster.key}.`);
     if (await joinRunningCluster(node, { ...self, cluster: joined, starts }, log)) return done;
     if (isNew && cluster.nodes.length > 1)
       this.log(
