@@ -98,6 +98,7 @@ export const EVENT_CATALOG = {
   port: { scope: 'node', fault: isDown, uses: ['console'], notice: wasDown, severe: false },
   polling: { scope: 'detail', fault: false, uses: [], routine: true, passive: true },
   cabling: { scope: 'node', fault: false, uses: [], severe: true },
+  'paths-dead': { scope: 'cluster', fault: true, uses: ['console'], routine: true, passive: true },
   'switch-started': { scope: 'node', fault: false, uses: ['zoom'], about: 'nics' },
   'switch-done': {
     scope: 'node',

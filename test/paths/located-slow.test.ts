@@ -4,7 +4,9 @@ import { parseFault } from '../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { liveView } from '../../src/companion/console/view/live.js';
 import type { LinkFaultStatus } from '../../src/core/link-status.js';
+import { PathSampler, SAMPLE_EACH_MS } from '../../src/daemon/link-history/sampler.js';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
+import { eventSentence } from '../../src/render/events/sentence.js';
 import { snapshotOf } from '../companion/console/simulated-page.js';
 import {
   CELLS,
@@ -86,4 +88,44 @@ test('a router that limits pings raises no alarm', { timeout: 120_000 }, async (
   expect(lab.journal().filter(({ cause }) => cause === 'target-missed')).not.toEqual([]);
   expect(lab.journal().filter(({ event }) => event === 'alarm-raised')).toEqual([]);
   for (const host of HOSTS) expect(await faultsOn(lab, host)).toEqual([]);
+});
+
+test(
+  'the event log and the history of every node keep a cut trunk after its repair',
+  { timeout: 120_000 },
+  async () => {
+    const lab = await startMonitor();
+    const samplers = new Map(HOSTS.map((host) => [host, new PathSampler()]));
+    const lossy = new Set<string>();
+    const sampleFor = async (ms: number): Promise<void> => {
+      for (const end = lab.now() + ms; lab.now() < end;) {
+        await lab.runUntil(lab.now() + SAMPLE_EACH_MS);
+        for (const [host, sampler] of samplers)
+          for (const { from, to, point } of sampler.sample((await lab.status(host))!, lab.now()))
+            if (point.lossRatio > 0) lossy.add(`${host}: ${from} ${to}`);
+      }
+    };
+    await sampleFor(SAMPLE_EACH_MS);
+    const trunk = parseFault('trunk middle-right');
+    await lab.injectFault(trunk);
+    await sampleFor(40_000);
+    await lab.clearFault(trunk);
+    await sampleFor(15_000);
+
+    const isRight = (end: string): boolean => HOSTS_BY_SWITCH.right.includes(end.split('/')[0]!);
+    const crossesTrunk = (path: string): boolean => new Set(path.split(' ').slice(1).map(isRight)).size === 2;
+    expect([...lossy].filter((path) => !crossesTrunk(path))).toEqual([]);
+    expect(lossy).toContain('h1: h5/eth0 h1/eth0');
+    const logged = lab.journal().filter(({ event }) => event === 'paths-dead');
+    expect(logged.map(({ node }) => node).sort()).toEqual(HOSTS);
+    for (const entry of logged) expect(eventSentence(entry)).toMatch(/trunk between.*right|right.*trunk/);
+  },
+);
+
+test('a node that loses power is not logged as a dead part of the network', async () => {
+  const lab = await startMonitor();
+  await lab.injectFault(parseFault('power-off h3'));
+  await lab.runUntil(NAMED_WITHIN_MS);
+  expect(await faultsOn(lab, OBSERVER)).toMatchObject([{ state: 'dead' }]);
+  expect(lab.journal().filter(({ event }) => event === 'paths-dead')).toEqual([]);
 });

@@ -1,5 +1,6 @@
 /** Adds the locator's explanations to the findings about the nodes and interfaces that they make look faulty. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import { namesSwitchOrTrunk, silentNodesOf } from '../../core/health/quality/dead-parts.js';
 import { crosses, nodeOf } from '../../core/health/quality/suspects.js';
 import type { LinkFaultStatus } from '../../core/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
@@ -34,11 +35,6 @@ export function topicOfDelay({ nets }: NodeStatus, net: string): Topic | undefin
   return slow.length === 1 ? `alarm path-slow ${net} ${placeText(slow[0]!)}` : undefined;
 }
 
-/** Returns the silent nodes whose own failure would explain the same paths. */
-function silentNodesOf(fault: LinkFaultStatus): string[] {
-  return [fault, ...(fault.alternatives ?? [])].flatMap((place) => (place.kind === 'node' ? place.nodes : []));
-}
-
 /** Returns the advice for a silent node if the locator knows more than that it is silent, and undefined otherwise. */
 export function adviseOnSilence(status: NodeStatus, node: string): string | undefined {
   if (isKnownToRun(status, node) || status.halted.includes(node)) return undefined;
@@ -63,14 +59,10 @@ export function adviseOnSilence(status: NodeStatus, node: string): string | unde
   return `Check the power of ${node} and the ${cables}, and run \`systemctl status batond\` there.${more}`;
 }
 
-/**
- * Returns whether the fault says more than the findings about nodes and NICs do. Silent nodes are no reason to speak of a part
- * of the network unless the switches are known.
- */
+/** Returns whether the fault says more than the findings about nodes and NICs do. */
 function isOwnProblem(status: NodeStatus, fault: LinkFaultStatus): boolean {
+  if (fault.kind !== 'interface') return namesSwitchOrTrunk(fault);
   const isNobodySilent = silentNodesOf(fault).length === 0;
-  if (fault.kind === 'trunk') return isNobodySilent || fault.switches !== undefined;
-  if (fault.kind !== 'interface') return fault.kind === 'switch';
   const [node, nic] = fault.nic.split('/');
   const peer = status.peers.find((it) => it.node === node);
   // The last report of an offline node is out of date.

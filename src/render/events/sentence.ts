@@ -1,8 +1,10 @@
 /** Renders an entry of the event log as one sentence, for `baton events` and for the daemon's text log. */
 import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
 import type { JournalEvent } from '../../core/event-catalog.js';
+import type { LinkFaultStatus } from '../../core/link-status.js';
 import { REACHABILITY_PHRASES } from '../wording/status-details.js';
 import type { JournalEntry } from '../../core/status.js';
+import { faultObservation, locationText } from '../text/fault-text.js';
 import { drainOutcomeText } from '../text/relay-text.js';
 import { explainCause } from './causes.js';
 import { lookUpCode, nicStateClause, nodeStateLabel } from './states.js';
@@ -17,6 +19,8 @@ interface Facts extends Required<Omit<LoggedEvent, 'package' | 'evidence'>> {
   fact: (key: string) => string;
   /** The cause as ` because ...`, or an empty string if the cause has no explanation. */
   because: string;
+  /** The located fault in the evidence. */
+  fault: LinkFaultStatus | undefined;
 }
 
 type Sentences = Partial<Record<JournalEvent, (facts: Facts) => string | undefined>>;
@@ -45,6 +49,8 @@ const INTERFACES = {
       : `Finished testing the interfaces on network ${net}, and returned to normal polling`,
   cabling: ({ nic, net, fact }) =>
     `Interface ${nic} (network ${net}) receives frames from ${fact('there')}, which belongs to network ${fact('thereNet')}; check the cabling and VLANs`,
+  'paths-dead': ({ net, fault }) =>
+    fault && `On network ${net}, ${faultObservation(fault)}${fault.alternatives ? `; ${locationText(fault)}` : ''}`,
   readiness: ({ nic, net, cause, fact }) =>
     cause === 'ready'
       ? `Standby interface ${nic} (network ${net}) is ready for failover`
@@ -360,7 +366,8 @@ export function eventSentence(entry: LoggedEvent): string {
   const { package: name = '', peer = '', net = '', nic = '', address = '', from = '', to = '' } = entry;
   const fact = (key: string): string => factText(evidence?.[key]);
   const because = optional(' because ', explainCause(cause) ?? '');
-  const facts: Facts = { event, cause, node, name, peer, net, nic, address, from, to, fact, because };
+  const fault = evidence?.['fault'] as LinkFaultStatus | undefined;
+  const facts: Facts = { event, cause, node, name, peer, net, nic, address, from, to, fact, because, fault };
   const sentence = lookUpCode(SENTENCES, event)?.(facts) ?? fieldsText(facts);
   return sentence.replace(/[\r\n]+/g, '; ').trim();
 }

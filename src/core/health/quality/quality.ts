@@ -4,7 +4,7 @@
  *   rate ─▶ sender ┄┄probes┄┄▶ receiver ─▶ reception ─▶ matrix ─▶ blame ─▶ judge ─▶ verdicts, lossy-nets
  *    ▲                            │         witness ────▲│                    └────▶ proven-loss
  *    └── a lost poll or probe ────┘                      ▼                             ▼
- *                           delivery, ping targets ─▶ table ─▶ suspects ─▶ locate ─▶ faults ─▶ alarms, status
+ *                           delivery, ping targets ─▶ table ─▶ suspects ─▶ locate ─▶ faults ─▶ alarms, dead-parts, status
  *
  * Only the upper branch moves traffic.
  */
@@ -17,6 +17,7 @@ import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../
 import { netQualityOf, qualityOf } from './access.js';
 import { updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
+import { logDeadParts } from './dead-parts.js';
 import { explainTable } from './faults.js';
 import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
@@ -62,6 +63,7 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   rememberNeighbors(context, net, quality);
   const hasChanged = evaluate(context, net, quality);
   updatePathAlarms(context, net, quality);
+  logDeadParts(context, net, quality);
   return hasChanged;
 }
 

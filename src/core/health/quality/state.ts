@@ -112,6 +112,8 @@ export interface NetQuality {
   unexplainedSince: Ms | null;
   /** The time since which there has been a fault for the alarm `path-degraded`. */
   pathFaultSince?: Ms;
+  /** The time of the latest event `paths-dead`, which covers every path that was silent by then. */
+  deadPartLoggedAt?: Ms;
   /** The switch port on which each NIC was last seen, by device. */
   neighbors?: Record<string, Record<string, SwitchPort>>;
 }
