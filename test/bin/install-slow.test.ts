@@ -18,7 +18,7 @@ const clone = join(folder, 'clone');
 /** The timeout allows for npm's downloads and for compiling two native packages. */
 const TIMEOUT_MS = 600_000;
 /** The limit for the installed size with dependencies: the current `du` result plus a quarter. */
-const SIZE_MAX_MB = 68;
+const SIZE_MAX_MB = 88;
 
 const run = promisify(execFile);
 
