@@ -13,6 +13,7 @@ import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
 import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
+import { parseFault } from '../../drivers/scenario/fault.js';
 import { beginsWithExpectedText } from './earlier-wording.js';
 import { formatConvergenceProblem, findConvergenceProblems, type ConvergenceProblem } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
@@ -390,7 +391,9 @@ export async function checkInvariantsAfterRun(
   // The simulator already checks the following rules continuously.
   if (lab.name === 'simulator') return wrong;
   const { excused } = scenario.always;
-  if (!excused.includes('S8')) wrong.push(...violations('S8', findMacFlaps(lab.macLocations(), lab.journal())));
+  const faults = scenario.steps.flatMap(({ fault }) => (fault === undefined ? [] : parseFault(fault)));
+  const killed = faults.flatMap((fault) => (fault.fault === 'kill-at' ? fault.node : []));
+  if (!excused.includes('S8')) wrong.push(...violations('S8', findMacFlaps(lab.macLocations(), lab.journal(), killed)));
   if (excused.includes('S3')) return wrong;
   const truths: Record<string, NodeKernelState> = {};
   for (const node of Object.keys(scenario.topology.nodes)) truths[node] = await lab.kernelState(node);

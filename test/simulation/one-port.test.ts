@@ -49,6 +49,14 @@ describe('S8: no MAC is used from two switch ports within a second, except in a 
     expect(findMacFlaps(stays, [...given, taken('alpha', 'eth0', 101)])).toHaveLength(1);
   });
 
+  it('S8: a daemon that is killed during a change may leave one move between its own NICs unlogged, and no other', () => {
+    const stays = [stay('alpha', 'eth0', 0, 100), stay('alpha', 'eth1', 107, 200)];
+    expect(findMacFlaps(stays, [], ['alpha'])).toEqual([]);
+    expect(findMacFlaps(stays, [], ['beta'])).toHaveLength(1);
+    expect(findMacFlaps([...stays, stay('alpha', 'eth0', 201, 202)], [], ['alpha'])).toHaveLength(1);
+    expect(findMacFlaps([stays[0]!, stay('beta', 'eth0', 101, 200)], [], ['alpha', 'beta'])).toHaveLength(1);
+  });
+
   it('S8: the duplicate-MAC check allows a MAC to appear on any switch port after one second of silence', () => {
     expect(findMacFlaps([stay('alpha', 'eth0', 0, 100), stay('beta', 'eth0', 1100, 1200)], [])).toEqual([]);
     expect(findMacFlaps([stay('alpha', 'eth0', 0, 100), stay('beta', 'eth0', 1099, 1200)], [])).toHaveLength(1);

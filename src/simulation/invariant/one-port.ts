@@ -57,14 +57,24 @@ function isMacFlap(from: MacLocationInterval, to: MacLocationInterval, journal: 
 /**
  * Checks over a whole run that no MAC is sent from two switch ports within a second (rule S8), and describes each
  * violation. `stays` must be in chronological order for each MAC, and all times are in scenario time.
+ *
+ * `killedNodes` are the nodes whose daemon was killed in the middle of a change. It had no time to write its last events,
+ * so each MAC may move once between the NICs of such a node without one.
  */
-export function findMacFlaps(stays: readonly MacLocationInterval[], journal: readonly NodeEvent[]): string[] {
+export function findMacFlaps(
+  stays: readonly MacLocationInterval[],
+  journal: readonly NodeEvent[],
+  killedNodes: readonly string[] = [],
+): string[] {
+  const excused = new Set<string>();
   const last = new Map<string, MacLocationInterval>();
   const wrong: string[] = [];
   for (const stay of stays) {
     const from = last.get(stay.mac);
-    if (from && isMacFlap(from, stay, journal)) wrong.push(`S8: ${describeMacFlap(from, stay)}`);
     last.set(stay.mac, stay);
+    if (!from || !isMacFlap(from, stay, journal)) continue;
+    if (from.node === stay.node && killedNodes.includes(stay.node) && !excused.has(stay.mac)) excused.add(stay.mac);
+    else wrong.push(`S8: ${describeMacFlap(from, stay)}`);
   }
   return wrong;
 }
