@@ -113,14 +113,20 @@ export class NoFalseDowntimeInvariant implements Invariant {
       const before = daemon.downSince;
       daemon.downSince = new Map();
       const status = served.size > 0 && this.#lab.network.daemons.get(node)!.status();
-      for (const { name, state, cause, reason } of status ? serviceStates(status) : []) {
+      for (const { name, state, cause, reason, node: owner } of status ? serviceStates(status) : []) {
         const isDown = state === 'down' || (state === 'degraded' && cause === 'unreachable');
-        if (!isDown || !served.has(name)) continue;
+        if (!isDown || !served.has(name) || (cause === 'changing' && this.#hasJustStarted(owner))) continue;
         const since = before.get(name) ?? now;
         if (now - since < LASTING_MS) daemon.downSince.set(name, since);
         else this.#violated(`${node} keeps calling package ${name} down (${reason})`);
       }
     }
+  }
+
+  /** A restarted daemon may have to wait for the leases of its previous run, and calls its packages `starting` until then. */
+  #hasJustStarted(node: string | null): boolean {
+    const startedAt = this.#daemons.get(node ?? '')?.runs.at(-1)?.from ?? -Infinity;
+    return this.#facts.now() - startedAt < this.#facts.cluster.timing.nodeTimeoutMs;
   }
 
   #wasServed(pkg: Package, from: Ms, to: Ms): boolean {
