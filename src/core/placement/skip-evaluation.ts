@@ -166,7 +166,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
   for (const { name } of env.cluster.packages)
     facts.push(
       membership.isPackageReleasedByOwner(env, membershipState, now, name),
-      membership.findFenceWait(env, membershipState, now, name)?.code,
+      membership.findFenceWait(env, membershipState, now, name)?.code ?? null,
     );
   const document = membership.clusterState(membershipState);
   for (const [name] of document === null ? [] : relayedMoves(document))
