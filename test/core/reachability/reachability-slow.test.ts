@@ -79,7 +79,9 @@ describe('a probe that used to succeed fails', () => {
   });
 
   test('the failure is not forgotten while the former node is not yet an observer', async () => {
-    const { inject, heal, wait, state, web } = await start(network());
+    // Real clients would prove the outage by themselves.
+    const scenario = network({ reachability: { checks: [{ tcp: `${VIP}:8081` }] } });
+    const { inject, heal, wait, state, web } = await start(scenario, { isIdle: true });
     for (const node of ['alpha', 'beta']) await inject(`block-service ${node}`);
     await wait(20);
     await inject('freeze beta');
