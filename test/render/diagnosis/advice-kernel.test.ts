@@ -7,6 +7,7 @@ import { hasSystemd } from '../../daemon/systemd.js';
 import { reasonToSkip, SampleLab } from '../../recipes/sample-lab.js';
 import {
   ADDRESS,
+  EXCLUSIVE,
   expectAdvice,
   firstCommand,
   NODES,
@@ -69,7 +70,13 @@ describe.skipIf(reasonToSkip('curl'))('the advice of baton status', () => {
       lab.begin();
       await lab.waitForOwner(VIRTUAL_IP, 'alpha');
       await waitUntilServed(lab);
-      await lab.waitUntilHealthy(['beta']);
+      // Without a fence agent, an exclusive package always has that one problem.
+      if (outage.web !== EXCLUSIVE) await lab.waitUntilHealthy(['beta']);
+      else
+        await vi.waitFor(async () => {
+          const { ready } = (await lab.status('beta'))!.packages[0]!;
+          expect(ready?.blockers).toMatchObject([{ code: 'no-fencing' }]);
+        }, PATIENCE);
       await takeSteps(lab, outage.steps);
       await followAdvice(lab, outage, (node, line) => shell(lab, node, line));
     });

@@ -11,7 +11,7 @@ export const ADDRESS = { address: VIRTUAL_IP, net: 'public' };
 const PROGRAM = { exec: { start: ['/lab/program', 'start'], stop: ['/lab/program', 'halt'] } };
 export const WITH_PROGRAM = { exclusive: false, resources: [PROGRAM, ADDRESS] };
 const HTTP_CHECKS = [{ http: 'http://127.0.0.1:8080/' }];
-const EXCLUSIVE = { ...WITH_PROGRAM, exclusive: true };
+export const EXCLUSIVE = { ...WITH_PROGRAM, exclusive: true };
 
 export interface Outage {
   title: string;
