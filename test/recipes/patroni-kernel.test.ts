@@ -16,10 +16,11 @@ import { CLIENT, ETCD, PATIENCE, readSample, reasonToSkip, SampleLab } from './s
 const SWITCHOVERS = repetitions(2);
 const POWER_LOSSES = repetitions(1);
 const ROUND_MS = 180_000;
+const PROMOTION_S = 2;
 const ADDRESS = '10.77.0.110';
 const NODES: Record<string, string> = { alpha: '10.77.0.1', beta: '10.77.0.2' };
 /**
- * Writes a row every 20 ms, and logs the time and the server of each. A replica would reject the write. The timeouts
+ * Writes a row every 20 ms, and logs the time, the result and the server of each. A replica rejects it. The timeouts
  * cover a server that loses power during a query.
  */
 const WRITER = `
@@ -30,12 +31,14 @@ while True:
         connection = psycopg2.connect(host='${ADDRESS}', user='postgres', connect_timeout=2, tcp_user_timeout=2000, keepalives_idle=1, keepalives_interval=1)
         connection.autocommit = True
         cursor = connection.cursor()
+        cursor.execute('SHOW baton.node')
+        node = cursor.fetchone()[0]
         cursor.execute('CREATE TABLE IF NOT EXISTS writes (at timestamptz)')
         while True:
-            cursor.execute("INSERT INTO writes VALUES (now()) RETURNING current_setting('baton.node')")
-            print(time.time(), cursor.fetchone()[0], file=log)
+            cursor.execute('INSERT INTO writes VALUES (now())')
+            print(time.time(), 'written', node, file=log)
             time.sleep(0.02)
-    except psycopg2.errors.ReadOnlySqlTransaction: print(time.time(), 'replica', file=log)
+    except psycopg2.errors.ReadOnlySqlTransaction: print(time.time(), 'read-only', node, file=log)
     except psycopg2.Error: pass
     time.sleep(0.02)`;
 const reason = reasonToSkip('patroni', 'etcd', 'pg_ctlcluster');
@@ -79,13 +82,23 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
   let folder: string;
   let [leader, replica] = ['alpha', 'beta'];
 
-  const writes = (): { at: number; node: string }[] =>
+  const attempts = (): { at: number; result: string; node: string }[] =>
     (existsSync(`${folder}/writes`) ? readFileSync(`${folder}/writes`, 'utf8').split('\n').slice(0, -1) : []).map(
       (line) => {
-        const [at, node] = line.split(' ');
-        return { at: Number(at), node: node! };
+        const [at, result, node] = line.split(' ');
+        return { at: Number(at), result: result!, node: node! };
       },
     );
+  const writes = (): ReturnType<typeof attempts> => attempts().filter(({ result }) => result === 'written');
+  /** Patroni calls a node the primary while its promotion is still ending, so that node may reject the first writes. */
+  const attemptsOnReplica = (): ReturnType<typeof attempts> => {
+    const accepted = writes();
+    return attempts().filter(({ at, result, node }) => {
+      if (result === 'written') return false;
+      const next = accepted.find((write) => write.at > at);
+      return next?.node !== node || next.at - at > PROMOTION_S;
+    });
+  };
   const query = (node: string, sql: string): Promise<string> =>
     lab.run('client', 'psql', `host=${NODES[node]} user=postgres connect_timeout=2`, '-XAtc', sql);
 
@@ -107,7 +120,7 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
     await lab.waitUntilHealthy([leader, replica]);
     expect(await query(replica, 'SELECT pg_is_in_recovery()')).toBe('t\n');
     expect(lab.currentOwner(ADDRESS)).toBe(leader);
-    expect(writes().filter(({ node }) => node === 'replica')).toEqual([]);
+    expect(attemptsOnReplica()).toEqual([]);
     expect(lab.overlaps()).toEqual([]);
   }
 
