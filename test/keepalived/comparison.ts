@@ -50,6 +50,13 @@ class StepObserver {
     this.latest = now;
   }
 
+  /** Whether the pair has reacted. A virtual IP that has left one node and reached no other may still fail over. */
+  get hasMoved(): boolean {
+    const addressesIn = (observation: Observation): string[] => NODES.flatMap((node) => observation[node].virtualIps);
+    const held = addressesIn(this.latest);
+    return this.movedAfterMs !== null && addressesIn(this.#before).every((address) => held.includes(address));
+  }
+
   /**
    * Returns this step's notifications on the node, grouped by their first two arguments, such as `INSTANCE VI_1`.
    * keepalived runs the scripts of different groups concurrently, so only the order within a group is defined.
@@ -133,8 +140,7 @@ async function compareStep(step: Step, pairs: [Pair, Pair]): Promise<Pick<Compar
     await Promise.all([keepalived.update(), baton.update()]);
     const verdict = judge(step, keepalived, baton);
     const quietMs = performance.now() - Math.max(performedAt, keepalived.changedAt, baton.changedAt);
-    const neededMs =
-      verdict.mismatches.length > 0 ? GIVE_UP_MS : keepalived.movedAfterMs === null ? reactionMs : QUIET_MS;
+    const neededMs = verdict.mismatches.length > 0 ? GIVE_UP_MS : keepalived.hasMoved ? QUIET_MS : reactionMs;
     if (quietMs < neededMs) continue;
     // An address that baton's nftables rules block is on the node, but does not answer.
     for (const text of NODES.flatMap((node) => baton.latest[node].virtualIps))
