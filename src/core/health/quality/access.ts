@@ -3,7 +3,7 @@ import type { Ms } from '../../input.js';
 import { memoizeByObject } from '../../computed-once.js';
 import type { NetState } from '../nic-state.js';
 import { NEVER, type HealthState } from '../state.js';
-import type { NetQuality, NicQuality, Pair, QualityState } from './state.js';
+import type { NetQuality, NicQuality, Pair, QualityState, Reception } from './state.js';
 
 export function qualityOf(state: HealthState): QualityState {
   return (state.quality ??= { nets: {}, testing: {}, takers: {}, unsteadyUntil: NEVER, lossyNets: {} });
@@ -63,4 +63,8 @@ export function partnersOf({ members }: NetState, key: string): NetState['member
     lists.set(key, partners);
   }
   return partners;
+}
+
+export function receptions({ nics }: NetQuality): Reception[] {
+  return Object.values(nics).flatMap(({ pairs }) => Object.values(pairs).flatMap(({ reception }) => reception ?? []));
 }

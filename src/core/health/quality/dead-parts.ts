@@ -5,6 +5,7 @@ import type { LinkFaultStatus } from '../../link-status.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../foreign-heartbeats.js';
 import type { NetState } from '../nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';
+import { receptions } from './access.js';
 import { explainTable } from './faults.js';
 import { paceOf } from './pace.js';
 import type { NetQuality } from './state.js';
@@ -22,12 +23,8 @@ export function namesSwitchOrTrunk(fault: LinkFaultStatus): boolean {
 }
 
 /** Returns when the last probe arrived on the path that most recently fell silent for the length of an outage. */
-function latestSilence({ nics }: NetQuality, before: Ms): Ms {
-  let latest = NEVER;
-  for (const { pairs } of Object.values(nics))
-    for (const { reception } of Object.values(pairs))
-      if (reception && reception.at < before) latest = Math.max(latest, reception.at);
-  return latest;
+function latestSilence(quality: NetQuality, before: Ms): Ms {
+  return receptions(quality).reduce((latest, { at }) => (at < before ? Math.max(latest, at) : latest), NEVER);
 }
 
 export function logDeadParts(context: HealthContext, net: NetState, quality: NetQuality): void {

@@ -14,7 +14,7 @@ import { bridgedNetConfig } from '../bridged.js';
 import type { NetState } from '../nic-state.js';
 import { enterFullPolling } from '../poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { netQualityOf, qualityOf } from './access.js';
+import { netQualityOf, qualityOf, receptions } from './access.js';
 import { updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
 import { logDeadParts } from './dead-parts.js';
@@ -27,7 +27,7 @@ import { listProvenLoss, recordOwnLoss } from './proven-loss.js';
 import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
 import { sendProbeRound } from './sender.js';
-import type { NetQuality, Reception } from './state.js';
+import type { NetQuality } from './state.js';
 import { buildPathTable, describeTable } from './table.js';
 import { isUnderTest } from './witness.js';
 
@@ -65,10 +65,6 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   updatePathAlarms(context, net, quality);
   logDeadParts(context, net, quality);
   return hasChanged;
-}
-
-function receptions({ nics }: NetQuality): Reception[] {
-  return Object.values(nics).flatMap(({ pairs }) => Object.values(pairs).flatMap(({ reception }) => reception ?? []));
 }
 
 function evaluate(context: HealthContext, net: NetState, quality: NetQuality): boolean {
