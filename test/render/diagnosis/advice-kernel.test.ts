@@ -70,7 +70,7 @@ describe.skipIf(reasonToSkip('curl'))('the advice of baton status', () => {
       lab.begin();
       await lab.waitForOwner(VIRTUAL_IP, 'alpha');
       await waitUntilServed(lab);
-      // Without a fence agent, an exclusive package always has that one problem.
+      // An exclusive package without a fence agent always reports `no-fencing`, so the cluster is never healthy.
       if (outage.web !== EXCLUSIVE) await lab.waitUntilHealthy(['beta']);
       else
         await vi.waitFor(async () => {
