@@ -11,6 +11,7 @@ import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
 import { formatStateVersion, type StateVersion } from '../core/membership/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
+import { isSilentNodeAnswering } from '../core/reachability/silent-node.js';
 import { ChangedPackageTracker } from './changed-packages.js';
 import { findCheckOnset } from './check-onset.js';
 import { QuickRestartTracker } from './quick-restarts.js';
@@ -286,10 +287,15 @@ export class PackageAvailabilityLogger {
     const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || fault !== null;
     const isAsked = track.isLeaving || sight.currentPlacement(this.#node, name)?.node !== node;
     track.isUnheard = peer !== undefined && (peer.health !== 'alive' || !(hasReportedStop || isAsked));
-    const answeredAt = this.#node.state.reachability.silentNodes[node]?.answeredAt ?? track.sureAt;
+    const { reachability } = this.#node.state;
+    const answeredAt = reachability.silentNodes[node]?.answeredAt ?? track.sureAt;
     const at =
       peer !== undefined && (track.isUnheard || track.isLeaving) ? Math.max(track.sureAt, answeredAt) : this.#now;
     const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
+    // With `fence: none`, no lease ends the service of a kernel that still answers, so there may be no outage at all.
+    const mayStillServe = this.#node.cluster.fence === 'none' && isSilentNodeAnswering(reachability, node, this.#now);
+    if (track.isUnheard && mayStillServe && isOutagePhase(phase))
+      return this.#logPhase(track, 'unknown', 'unheard', at);
     const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track, facts, fault) : null;
     const evidence: AvailabilityChangeEvidence = onset !== null ? { fromOnset: true } : {};
     const beganAt = onset === null ? at : Math.min(at, Math.max(track.since, onset));

@@ -9,7 +9,7 @@ import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 const PAIR = ['alpha', 'beta'];
 
 /** Starts a cluster with a private heartbeat network. Two nodes run without a quorum. */
-function start(nodes: string[], { web = {}, targets = ['10.77.0.254'], standby = [] as string[] } = {}) {
+function start(nodes: string[], { web = {}, targets = ['10.77.0.254'], standby = [] as string[], more = {} } = {}) {
   const each = (of: (n: number) => object): object => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
   const scenario = scenarioSchema.parse({
     title: 'partial view',
@@ -26,6 +26,7 @@ function start(nodes: string[], { web = {}, targets = ['10.77.0.254'], standby =
       })),
       packages: { web: { nodes, resources: [{ address: WEB_ADDRESS, net: 'public' }], ...web } },
       ...(nodes.length === 2 && { quorum: 'none' }),
+      ...more,
     },
     steps: [],
     until: '1s',
@@ -47,6 +48,18 @@ test('a confirmed outage stays in the report when the only observer is lost', as
   await cluster.pass(4000, false);
   expect(await verdict(cluster, 'alpha')).toMatchObject({ state: 'down', cause: 'unreachable' });
   expect(cluster.report('alpha').packages[0]!.outMs).toBeGreaterThan(10_000);
+});
+
+test.each([
+  ['freeze', 0],
+  ['power-off', 1],
+] as const)('S24: with fence: none, a failover after %s is reported as %i outages', async (fault, outages) => {
+  const cluster = await start(NODES, { more: { fence: 'none' } });
+  await cluster.pass(2000, false);
+  await cluster.lab.injectFault({ fault, node: 'alpha' });
+  await cluster.pass(3000, false);
+  expect(await verdict(cluster, 'gamma')).toMatchObject({ state: 'up', node: 'beta' });
+  for (const node of ['beta', 'gamma']) expect(cluster.report(node).packages[0]!.outages).toHaveLength(outages);
 });
 
 test('S24: a node without quorum does not call a package down that a peer may serve without hearing it', async () => {

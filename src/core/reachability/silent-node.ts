@@ -5,7 +5,7 @@
 import type { Ms } from '../input.js';
 import { probedPackages } from './plan.js';
 import { ownAddressToward } from './return-path.js';
-import type { ReachabilityContext } from './state.js';
+import type { ReachabilityContext, ReachabilityState } from './state.js';
 
 const INTERVAL_MS: Ms = 100;
 /** A reply after a longer silence may come from the node that has taken over. */
@@ -40,4 +40,9 @@ export function pingSilentNodes({ env, state, health, membership, now, out }: Re
 export function recordReplyOfSilentNode({ state, now }: ReachabilityContext, target: string): void {
   for (const known of Object.values(state.silentNodes))
     if (known.target === target && now < known.until) known.answeredAt = now;
+}
+
+/** Returns whether the pings to a silent node's virtual IP give no sign yet that it has stopped answering. */
+export function isSilentNodeAnswering(state: ReachabilityState, node: string, now: Ms): boolean {
+  return now - (state.silentNodes[node]?.answeredAt ?? -Infinity) < SILENCE_MAX_MS;
 }
