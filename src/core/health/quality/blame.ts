@@ -15,6 +15,7 @@ export const CLEAR_FACTOR = 3;
 const SIGNIFICANT = { probes: 30, witness: 20, onePath: 4 };
 /** A path says nothing before it has carried this many probes. */
 const PROBES_MIN = 40;
+const PROBES_PER_ROUND = 2;
 const WITNESS_KINDS = ['echo', 'probe'] as const;
 
 /** Returns the G-test statistic for two loss counts, which is twice the log-likelihood ratio of different rates. */
@@ -52,7 +53,7 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
   // A congested path yields no evidence, and it may be the only one that does not cross a lossy trunk.
   if (!all.some(isLossy) || all.some(({ sent }) => sent < PROBES_MIN)) return null;
   const own = withoutOutliers(all);
-  if (!own.some(isLossy)) return null;
+  if (!own.some(isLossy) || mayBeLossyThroughPartner(matrix, nic, own)) return null;
   const rate = lossRatio(sumTallies(own));
   if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
   const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
@@ -65,6 +66,16 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
     own.some((path) => reachesTargetsWorse(matrix, nic, farEnd(path, way)));
   if (!isConfirmedByPeers && !isWitnessed) return null;
   return own.filter(isLossy).map((path) => farEnd(path, way));
+}
+
+/**
+ * Two bursts make a path lossy, even if each was caused by another of its ends. That may have happened if the NIC has
+ * lossy paths with only one partner, and a clean path has lost about as many probes.
+ */
+function mayBeLossyThroughPartner({ paths }: LossMatrix, nic: string, own: readonly MeasuredPath[]): boolean {
+  const ends = paths.flatMap((path) => (touches(path, nic) && isLossy(path) ? [path.from, path.to] : []));
+  const { lost } = own.find(isLossy)!;
+  return new Set(ends).size === 2 && own.some((path) => !isLossy(path) && path.lost >= lost - PROBES_PER_ROUND);
 }
 
 /**

@@ -75,3 +75,11 @@ test.each([
 ])('a NIC %s', (_, omittedPercent, blamed) => {
   expect(blamedSenders((from) => (from === 'alpha/eth0' ? 9 : 0), {}, { omittedPercent })).toEqual(blamed);
 });
+
+test.each<[string, Record<string, number>, string[]]>([
+  ['is not blamed if one path is lossy, and has lost no more than the others', { 'beta/eth1': 2.1 }, []],
+  ['is blamed if one path is lossy, and has lost more than the others', { 'beta/eth1': 2.6 }, ['alpha/eth0']],
+  ['is blamed if its paths to two partners are lossy', { 'beta/eth1': 2.1, 'alpha/eth1': 2.1 }, ['alpha/eth0']],
+])('a NIC whose paths all lose probes %s', (_, percents, blamed) => {
+  expect(blamedSenders((from, to) => (from === 'alpha/eth0' ? (percents[to] ?? 2) : 0))).toEqual(blamed);
+});
