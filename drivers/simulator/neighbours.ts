@@ -296,13 +296,15 @@ export class NeighbourTable {
     }
     entry.asked++;
     this.#later(entry, RETRANSMIT_MS, () => this.#solicit(entry));
-    const bytes = this.#buildSolicitation(nic, entry.address);
+    const source = this.#host.sourceFor(nic, entry.address);
+    // The kernel's solicitations pass the gate's output rules, unlike the frames that batond sends.
+    if (source !== null && !this.#host.gate.allowsAddress(source)) return;
+    const bytes = this.#buildSolicitation(nic, entry.address, source);
     if (entry.state === NUD.probe) writeMac(bytes, 0, entry.mac);
     nic.transmitBytes(bytes);
   }
 
-  #buildSolicitation(nic: Nic, address: string): Uint8Array {
-    const source = this.#host.sourceFor(nic, address);
+  #buildSolicitation(nic: Nic, address: string, source: string | null): Uint8Array {
     if (ipFamily(address) === 6) return neighborSolicitationFrame(nic.mac, source ?? UNSPECIFIED_V6, address);
     return source === null ? arpProbe(nic.mac, address) : arpRequest(nic.mac, source, address);
   }
