@@ -30,6 +30,8 @@ export class FencedAfterSilenceInvariant implements Invariant {
   readonly #links = new Map<string, Link>();
   /** With the same keys, the send time of the latest datagram that arrived after the two daemons had met. */
   readonly #heard = new Map<string, Ms>();
+  /** With the same keys, the latest arrival of a datagram from an earlier daemon of the sender. */
+  readonly #predecessorAt = new Map<string, Ms>();
   readonly #startedAt = new Map<string, Ms>();
   /** Maps each node to its daemon's configuration digest and keys. */
   readonly #configs = new Map<string, string>();
@@ -45,8 +47,12 @@ export class FencedAfterSilenceInvariant implements Invariant {
       for (const key of this.#links.keys()) if (key.split(' ').includes(node)) this.#links.delete(key);
     }
     const sent = input.kind === 'datagram-received' ? this.#sent.get(input.bytes) : undefined;
-    if (sent === undefined || sent.at < Math.max(this.#startedAt.get(node)!, this.#startedAt.get(sent.from)!)) return;
+    if (sent === undefined) return;
     const key = `${sent.from} ${node}`;
+    if (sent.at < this.#startedAt.get(sent.from)!) return void this.#predecessorAt.set(key, now);
+    if (sent.at < this.#startedAt.get(node)!) return;
+    // While datagrams of the previous daemon still arrive, the receiver cannot tell its successor from a clone.
+    if (now - (this.#predecessorAt.get(key) ?? -Infinity) < 1.5 * cluster.timing.heartbeatMs) return;
     const link = this.#links.get(key) ?? { firstAt: now, firstReplyAt: Infinity, lastAt: now, steadyAt: now };
     const back = this.#links.get(`${node} ${sent.from}`);
     if (back !== undefined && sent.at >= back.firstAt) link.firstReplyAt = Math.min(link.firstReplyAt, now);
