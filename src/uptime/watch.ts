@@ -53,6 +53,8 @@ interface PackageTrack {
   /** Whether the cluster state requires that node to release the package. */
   isLeaving: boolean;
   isUnheard: boolean;
+  /** Until this time, the silence of the package's node may still be an announced restart of its daemon. */
+  restartUntil?: Ms;
   /** The epoch of the relayed move that takes the package away from `server`, if there has been one. */
   relayEpoch?: StateVersion;
   /**
@@ -246,6 +248,7 @@ export class PackageAvailabilityLogger {
     const { cause, text } = repair ?? this.#reason(track, server.node !== track.server?.node);
     const recoveredAt = fault && this.#recoveredAt(track, server.node, fault);
     Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false, repair: null });
+    delete track.restartUntil;
     this.#logPhase(track, 'served', cause, recoveredAt ?? announcedAt ?? this.#now, {
       epoch: formatStateVersion(server.epoch),
       ...(!isExact && { byBeat: true }),
@@ -311,7 +314,7 @@ export class PackageAvailabilityLogger {
     }
     const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
     const placement = sight.currentPlacement(this.#node, name);
-    const isRestarting = this.#node.state.membership.record.document?.restarts?.[placement?.node ?? ''] !== undefined;
+    const isRestarting = this.#isRestarting(track, placement?.node ?? '');
     const isReported = sight.findPackageDownAlarm(this.#node, name) !== undefined || track.fault !== null;
     const isSurelyDown = isReported && !isRestarting;
     // A package that starts after a stop, or that a newly started daemon adopts, has no outage unless an alarm reports
@@ -320,16 +323,32 @@ export class PackageAvailabilityLogger {
     // The alarm that the package is down does not alone prove that it is gone. During a daemon restart, the alarm stays
     // raised until the new daemon has adopted the running package.
     // With `fence: none`, nothing keeps the kernel of a silent node from serving.
-    const isGone =
-      isSurelyDown &&
-      this.#node.cluster.fence !== 'none' &&
-      sight.packageStateOnNode(this.#node, placement?.node ?? '', name) === undefined;
-    const isUnheard = track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
+    const isSilent = placement?.node != null && !sight.packageStateOnNode(this.#node, placement.node, name);
+    const isUnfenced = this.#node.cluster.fence === 'none';
+    const isGone = isSurelyDown && !isUnfenced && (isSilent || placement?.node == null);
+    const isUnheard =
+      track.server === null
+        ? isUnfenced && isSilent
+        : track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server.epoch);
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;
     // Other software is found only some time after the package's first start was due, but has been serving all along.
     const wasMistaken = track.server === null && isOutagePhase(track.phase) && sight.isServedByOther(this.#node, name);
     this.#logUnserved(track, phase, wasMistaken ? track.since : this.#now);
+  }
+
+  /** The coordinator can record the end of a restart before the new daemon's heartbeats reach this node. */
+  #isRestarting(track: PackageTrack, node: string): boolean {
+    const { record, peers } = this.#node.state.membership;
+    if (record.document?.restarts?.[node] !== undefined) {
+      track.restartUntil = Infinity;
+      return true;
+    }
+    const until = Math.min(track.restartUntil ?? -Infinity, this.#now + this.#node.cluster.timing.nodeTimeoutMs);
+    track.restartUntil = peers[node]?.health === 'left' ? until : -Infinity;
+    if (this.#now >= track.restartUntil) return false;
+    this.#changed.add(track.pkg.name);
+    return true;
   }
 
   #logUnserved(
@@ -350,13 +369,14 @@ export class PackageAvailabilityLogger {
     if (phase === 'unknown')
       return { cause: sight.isServedByOther(this.#node, track.pkg.name) ? 'address-in-use' : 'kept' };
     if (phase === 'halted') return { cause: 'operator' };
-    if (track.isUnheard) return { cause: 'unheard', text: `no heartbeats arrived from ${track.server?.node}` };
     const { name } = track.pkg;
+    const placement = sight.currentPlacement(this.#node, name);
+    if (track.isUnheard)
+      return { cause: 'unheard', text: `no heartbeats arrived from ${(track.server ?? placement)?.node}` };
     const alarm = sight.findPackageDownAlarm(this.#node, name);
     if (alarm !== undefined) return { cause: alarm.what, text: alarm.text };
     if (track.fault !== null)
       return { cause: LOGGED_CAUSES[track.fault.cause], text: describeServiceFault(track.fault) };
-    const placement = sight.currentPlacement(this.#node, name);
     const isDecided = placement?.state === 'halt' || !sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (isDecided) return this.#reason(track, false);
     const isSuspended = sight.packageStateOnNode(this.#node, placement?.node ?? '', name)?.state === 'suspended';
