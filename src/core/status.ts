@@ -269,6 +269,8 @@ export interface PackageStatus {
   isStopped?: true;
   /** The package is not running because its addresses are left to other software, such as keepalived. */
   isServedByOther?: true;
+  /** This node does not hear the package's node, but the coordinator has seen no reason for a failover. */
+  isOnUnheardNode?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
   /** The package's networks on which its node loses frames. Absent if there are none. */

@@ -62,6 +62,42 @@ test.each([
   for (const node of ['beta', 'gamma']) expect(cluster.report(node).packages[0]!.outages).toHaveLength(outages);
 });
 
+test('S24: with fence: none, a node that has never heard the active node reports no outage', async () => {
+  const cluster = await start(NODES, { web: { failover: 'manual' }, more: { fence: 'none' } });
+  await cluster.lab.injectFault({ fault: 'power-off', node: 'gamma' });
+  await cluster.lab.injectFault({ fault: 'freeze', node: 'alpha' });
+  await cluster.lab.clearFault({ fault: 'power-off', node: 'gamma' });
+  await cluster.pass(8000, false);
+  const entries = cluster.journals['gamma']!.filter(({ event }) => event === 'service');
+  expect(entries.at(-1)).toMatchObject({ cause: 'unheard' });
+  expect(cluster.report('gamma').packages[0]!.outages).toEqual([]);
+});
+
+test('S24: a node that learns of the end of a restart before it hears the new daemon reports no outage', async () => {
+  const cluster = await start(NODES);
+  await cluster.lab.injectFault({ fault: 'slow-restart', node: 'alpha', forMs: 3000 });
+  await cluster.pass(2500, false);
+  const { coordinator } = (await cluster.lab.status('gamma'))!.membership!;
+  const follower = coordinator === 'beta' ? 'gamma' : 'beta';
+  await cluster.injectFor({ fault: 'block', from: 'alpha', to: follower }, 1300);
+  const entries = cluster.journals[follower]!.filter(({ event }) => event === 'service');
+  expect(entries.slice(-2).map(({ to, cause }) => (to === 'served' ? to : cause))).toEqual(['unheard', 'served']);
+});
+
+test('S24: a node does not call a package down while the coordinator leaves it on a node that it hears', async () => {
+  const mail = { nodes: ['beta', 'gamma'], resources: [{ address: '10.77.0.101', net: 'public' }] };
+  const web = { nodes: NODES, resources: [{ address: WEB_ADDRESS, net: 'public' }] };
+  const cluster = await start(NODES, { more: { packages: { web, mail } } });
+  await cluster.pass(3000, false);
+  const { coordinator } = (await cluster.lab.status('gamma'))!.membership!;
+  const [unheard, index] = coordinator === 'alpha' ? ['beta', 1] : ['alpha', 0];
+  await cluster.lab.injectFault({ fault: 'block', from: unheard, to: 'gamma' });
+  await cluster.pass(6000, false);
+  const status = (await cluster.lab.status('gamma'))!;
+  expect(serviceStates(status)[index]).toMatchObject({ node: unheard, state: 'unknown', cause: 'node' });
+  expect(status.alarms.map(({ what }) => what)).not.toContain('package-down');
+});
+
 test('S24: a node without quorum does not call a package down that a peer may serve without hearing it', async () => {
   const cluster = await start(PAIR);
   await cluster.lab.injectFault({ fault: 'close-port', node: 'alpha' });

@@ -20,7 +20,11 @@ import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
 import { outrankingNodes, packagePrioritiesStatus, preferredNode } from './priorities.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
+import { isLeftOnUnheardNode } from './unheard-owner.js';
 import { explainPlacementCause } from './wording.js';
+
+/** A failover ends within this time, so a package that is not running for longer is reported. */
+const downAfterMs = ({ nodeTimeoutMs }: ClusterSnapshot): number => 2 * nodeTimeoutMs;
 
 function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
   return job === 'suspended' ? 'halted' : job;
@@ -171,7 +175,8 @@ function dueAlarms(
     // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
     if (context.env.jobs[name]?.wasUnleased) return due;
     const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(pkg)));
-    if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
+    if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, downAfterMs(snapshot))) {
+      if (isLeftOnUnheardNode(context, snapshot, name, () => verdict)) return due;
       const awaited = snapshot.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
       due.push({
@@ -237,6 +242,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     (name, node) => needsManualFencing(context.env.cluster, name, node),
   );
   const failbacks = failbackStatuses(context, snapshot);
+  let decided: PlacementDecision | undefined;
   return snapshot.packages.map((pkg) => {
     const { name, enabled, resources } = pkg;
     const priorities = packagePrioritiesStatus(snapshot, pkg);
@@ -253,10 +259,19 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const netsLossy = lossyNetsOf(snapshot, pkg, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
     const reachability = snapshot.reachability?.[name]?.finding;
     const moveFallback = membership.describeMoveFallback(context.env, context.membership, pkg);
+    const since = context.state.seen[name]?.since ?? context.state.startedAt;
+    const isOnUnheardNode =
+      context.now - since >= downAfterMs(snapshot) &&
+      isLeftOnUnheardNode(
+        context,
+        snapshot,
+        name,
+        () => (decided ??= decidePlacements(snapshot, orders)).verdicts[name],
+      );
     return {
       name,
       state,
-      since: context.state.seen[name]?.since ?? context.state.startedAt,
+      since,
       node,
       epoch,
       enabled: orders.packages[name]?.enabled ?? enabled,
@@ -264,6 +279,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       addresses,
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
       ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
+      ...(isOnUnheardNode && { isOnUnheardNode }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(netsLossy.length > 0 && { netsLossy }),
       ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),

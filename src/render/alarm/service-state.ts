@@ -181,6 +181,10 @@ function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLooku
     return outsideCluster(`${status.node} has not joined the cluster yet, and cannot reach ${coordinator}`);
   if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
   if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
+  if (pkg.isOnUnheardNode) {
+    const reason = `${status.node} cannot reach ${node}, but the coordinator ${coordinator} has not started a failover`;
+    return { state: 'unknown', severity: 'critical', cause: 'node', reason };
+  }
   const isNodeAway = node !== null && !isOnline;
   const blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
   if (blockers) return { ...down(isNodeAway ? 'node' : 'other', blockers.map(describeReason).join('; ')), blockers };
