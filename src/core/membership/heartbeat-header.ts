@@ -92,6 +92,7 @@ export function syncPeerHealthAndListLeaving(
     if (current.incarnation !== known.incarnation) {
       known.incarnation = current.incarnation;
       known.standing = null;
+      delete known.headerSequence;
       known.healthFlags = NO_HEALTH_FLAGS;
       known.abilities = NO_CAPABILITIES;
       delete state.pieces[name];
@@ -118,10 +119,12 @@ export function handleHeartbeatHeader(
 ): void {
   const part = heartbeat.parts.find(({ kind }) => kind === PART_KIND.standing);
   const peer = state.peers[heartbeat.node];
-  if (peer === undefined) return;
+  // A heartbeat that another has overtaken would turn the peer's state back.
+  if (peer === undefined || heartbeat.sequence < (peer.headerSequence ?? 0)) return;
   const healthFlags = decodeHealthFlags(heartbeat.parts);
   if (part !== undefined || healthFlags !== NO_HEALTH_FLAGS) peer.healthFlags = healthFlags;
   if (part === undefined) return;
+  peer.headerSequence = heartbeat.sequence;
   peer.abilities = decodeCapabilities(heartbeat.parts);
   const standing = decodeHeaderCached(part, packageNames(env));
   if (standing === null) countDroppedInput(state, 'standing-malformed');

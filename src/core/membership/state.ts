@@ -188,6 +188,8 @@ export interface MembershipPeer {
   otherFileAt: Ms;
   /** The time at which the peer last came back online or started a new daemon. */
   aliveAt: Ms;
+  /** The sequence number of the heartbeat that carried `standing`. */
+  headerSequence?: number;
   /** The time since which the peer's heartbeats have arrived without a gap that made it suspect. */
   steadyAt: Ms;
 }

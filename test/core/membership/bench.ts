@@ -80,6 +80,8 @@ export interface MembershipBenchOptions {
 
 export class MembershipBench {
   now = 1000;
+  /** The sequence number of the heartbeats that the node receives. */
+  sequence = 1;
   readonly env: NodeEnvironment;
   readonly state: member.MembershipState;
   readonly health: FakeHealth;
@@ -184,7 +186,7 @@ export class MembershipBench {
 
   receiveParts(from: string, parts: { kind: number; bytes: Uint8Array }[], incarnation = `${from}-1`): this {
     this.health.peers[from] = { health: 'alive', since: this.now, heardAt: this.now, incarnation };
-    this.env.heard.push({ node: from, incarnation, sequence: 1, parts });
+    this.env.heard.push({ node: from, incarnation, sequence: this.sequence, parts });
     this.handleInput({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
     return this;
   }
