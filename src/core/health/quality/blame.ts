@@ -58,7 +58,10 @@ export function findBlame(matrix: LossMatrix, nic: string, way: Direction): stri
   if (own.some((path) => path.lost < 2 || isGood(path, rate))) return null;
   const others = measuredPaths(matrix).filter((path) => !touches(path, nic));
   const good = others.filter((path) => isGood(path, rate) && !omitsComparableLoss(path, rate));
-  const isConfirmedByPeers = isOutvoted(own, good, way) && (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
+  const isConfirmedByPeers =
+    isOutvoted(own, good, way) &&
+    !hasUnexplainedLoss(others, rate) &&
+    (losesOnlyLarge(own) || !hasCleanWitness(matrix, nic));
   // A request to a target makes a round trip, so it says nothing about a direction whose loss the other one dwarfs.
   const isWitnessed =
     !isCommonLoss(others, rate) &&
@@ -99,6 +102,21 @@ function isOutvoted(own: readonly MeasuredPath[], good: readonly MeasuredPath[],
     isClearlyWorse(sumTallies(compared), background, SIGNIFICANT.probes) &&
     // One path that loses no more than the background may be the only one that does not cross a lossy trunk.
     own.every((path) => isClearlyWorse(path, background, SIGNIFICANT.onePath))
+  );
+}
+
+/**
+ * Returns whether a path loses about as much, although both of its ends have good paths. The loss is then more
+ * widespread than one NIC explains, and the good paths may only have missed it.
+ */
+function hasUnexplainedLoss(others: readonly MeasuredPath[], rate: number): boolean {
+  const good = others.filter((path) => isGood(path, rate));
+  return others.some(
+    (path) =>
+      path.lost > PROBES_PER_ROUND &&
+      lossRatio(path) >= rate / 2 &&
+      good.some(({ from }) => from === path.from) &&
+      good.some(({ to }) => to === path.to),
   );
 }
 

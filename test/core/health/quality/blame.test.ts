@@ -83,3 +83,13 @@ test.each<[string, Record<string, number>, string[]]>([
 ])('a NIC whose paths all lose probes %s', (_, percents, blamed) => {
   expect(blamedSenders((from, to) => (from === 'alpha/eth0' ? (percents[to] ?? 2) : 0))).toEqual(blamed);
 });
+
+test('common loss that the paths of one NIC have missed blames nobody', () => {
+  const lossOf = (from: string, to: string): number =>
+    from === 'alpha/eth0' ? 10 : [from, to].includes('beta/eth1') ? 0 : 8;
+  expect(blamedSenders(lossOf)).toEqual([]);
+});
+
+test('two NICs that both lose what they send are both blamed', () => {
+  expect(blamedSenders((from) => (from.endsWith('eth0') ? 10 : 0))).toEqual(['alpha/eth0', 'beta/eth0']);
+});
