@@ -33,6 +33,8 @@ async function loseStandby(site: OutageSite): Promise<void> {
   await sleep(FAULT_MS);
 }
 
+const loseTieBreaker: Step = (site) => Promise.all([site.tieBreaker?.end('SIGKILL'), sleep(FAULT_MS)]);
+
 async function stopStandby(site: OutageSite): Promise<void> {
   await site.endDaemon('beta', 'stop');
   await loseStandby(site);
@@ -84,10 +86,10 @@ export const OUTAGE_CASES: Record<string, OutageCase> = {
     fault: (site) => site.inject('split alpha|beta', FAULT_MS),
   },
   'standby-reboot': {
-    title: 'The standby reboots while the tie-breaker is down',
+    title: 'The standby is halted and reboots while the tie-breaker is down',
     quorum: 'tie-breaker',
-    prepare: (site) => Promise.all([site.tieBreaker?.end('SIGKILL'), sleep(FAULT_MS)]),
-    fault: (site) => site.reboot('beta'),
+    prepare: loseTieBreaker,
+    fault: (site) => site.haltNode('beta').then(() => site.reboot('beta')),
   },
   'router-restart': {
     title: 'Last node: the router restarts',
@@ -191,6 +193,14 @@ export const OUTAGE_CASES: Record<string, OutageCase> = {
       await site.apply((text) => text.replace('10.77.0.2/24', '10.77.0.12/24'));
       if (await site.lab.reaches('client', '10.77.0.2')) throw new Error('the old address still answers');
     },
+  },
+  // A node that is not halted lends no vote at first, because the whole site may be shutting down (rule V5).
+  'plain-reboot': {
+    title: 'The standby reboots without a halt, soon after the tie-breaker has failed',
+    quorum: 'tie-breaker',
+    isPrice: true,
+    prepare: loseTieBreaker,
+    fault: (site) => site.reboot('beta'),
   },
   'all-stall': {
     title: 'All daemons stall',

@@ -120,6 +120,12 @@ export class OutageSite {
     });
   }
 
+  async haltNode(node: NodeName): Promise<void> {
+    if (this.program !== 'baton') return;
+    const { code, stderr } = await this.lab.runCommand(node, ['node', 'halt', node]);
+    if (code !== 0) throw new Error(`baton node halt: ${stderr.trim()}`);
+  }
+
   /** Edits the node's configuration file with the function for the program that runs. */
   edit(node: NodeName, edits: Partial<Record<Program, (text: string) => string>>): void {
     const edit = edits[this.program];
