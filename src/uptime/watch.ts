@@ -314,6 +314,11 @@ export class PackageAvailabilityLogger {
     }
     const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
     const placement = sight.currentPlacement(this.#node, name);
+    // Only a node that still runs the package can relay its clients, so its silence was no proof of an outage.
+    const isRelaying =
+      placement?.giver?.relay === 'run' && sight.isSameEpoch(placement.giver.epoch, track.server?.epoch);
+    if (track.isUnheard && isOutagePhase(track.phase) && track.cause === 'unheard' && isRelaying)
+      return this.#logPhase(track, 'unknown', 'unheard', track.since);
     const isRestarting = this.#isRestarting(track, placement?.node ?? '');
     const isReported = sight.findPackageDownAlarm(this.#node, name) !== undefined || track.fault !== null;
     const isSurelyDown = isReported && !isRestarting;

@@ -7,6 +7,10 @@ import { repetitions } from '../repetitions.js';
 
 const SEEDS = Array.from({ length: repetitions(4) }, (_, i) => i + 1);
 
+test('S24: a move that follows a restart of the active daemon is no outage for a node that missed the restart', async () => {
+  expect((await exploreSeed(740_733)).violations).toEqual([]);
+});
+
 test.each(SEEDS)('seed %i: the uptime watcher never throws and does not change the simulation trace', async (seed) => {
   const aim = seed % 4 === 0 ? 'apply' : undefined;
   const alone = await exploreSeed(seed, aim);
