@@ -435,13 +435,16 @@ export class Host {
    */
   #forward(packet: Packet): void {
     const route = this.routes.lookup(packet.destination);
-    if (!route) return;
+    const forwards = (packet.forwards ?? 0) + 1;
+    if (!route || forwards > FORWARDS_MAX) return;
     const own = packet.what === 'echo' ? this.sourceOn(route.nic, route.gateway) : null;
     const passed = own === null ? packet : { ...packet, source: own, masked: { by: this.name, source: packet.source } };
     const mac = this.neighbours.resolve(route.nic, route.gateway);
-    if (mac !== null) this.#emit(route.nic, mac, passed);
+    if (mac !== null) this.#emit(route.nic, mac, { ...passed, forwards });
   }
 }
 
+/** This stands for the TTL, which ends a routing loop. */
+const FORWARDS_MAX = 16;
 const NOTHING = new Uint8Array(0);
 const ETHERTYPE_IPV4 = 0x0800;

@@ -14,6 +14,8 @@ import { Random } from './random.js';
 import { SharedDiskMountTracker } from './storage.js';
 
 export interface Packet {
+  /** The number of masquerading hosts that have forwarded the packet. */
+  forwards?: number;
   family: 4 | 6;
   source: string;
   destination: string;
