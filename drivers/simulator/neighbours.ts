@@ -297,7 +297,7 @@ export class NeighbourTable {
     entry.asked++;
     this.#later(entry, RETRANSMIT_MS, () => this.#solicit(entry));
     const source = this.#host.sourceFor(nic, entry.address);
-    // The kernel's solicitations pass the gate's output rules, unlike the frames that batond sends.
+    // The gate drops the kernel's solicitations from a virtual IP that this node does not hold.
     if (source !== null && !this.#host.gate.allowsAddress(source)) return;
     const bytes = this.#buildSolicitation(nic, entry.address, source);
     if (entry.state === NUD.probe) writeMac(bytes, 0, entry.mac);
