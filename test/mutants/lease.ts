@@ -97,8 +97,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'drivers/simulator/host.ts',
-        find: '    if (mac !== null) this.#emit(route.nic, mac, passed);',
-        replace: '    if (mac !== null) this.#transmit(route.nic, mac, passed);',
+        find: '    if (mac !== null) this.#emit(route.nic, mac, { ...passed, forwards });',
+        replace: '    if (mac !== null) this.#transmit(route.nic, mac, { ...passed, forwards });',
       },
     ],
     caughtBy: ['L1'],
