@@ -350,7 +350,8 @@ export class PackageAvailabilityLogger {
       return true;
     }
     const until = Math.min(track.restartUntil ?? -Infinity, this.#now + this.#node.cluster.timing.nodeTimeoutMs);
-    track.restartUntil = peers[node]?.health === 'left' ? until : -Infinity;
+    const health = peers[node]?.health;
+    track.restartUntil = health === 'left' || health === 'lost' ? until : -Infinity;
     if (this.#now >= track.restartUntil) return false;
     this.#changed.add(track.pkg.name);
     return true;

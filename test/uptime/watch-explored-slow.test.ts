@@ -11,6 +11,10 @@ test('S24: a move that follows a restart of the active daemon is no outage for a
   expect((await exploreSeed(740_733)).violations).toEqual([]);
 });
 
+test('S24: the end of a restart is no outage for a node that has declared the restarting node offline', async () => {
+  expect((await exploreSeed(742_995)).violations).toEqual([]);
+});
+
 test.each(SEEDS)('seed %i: the uptime watcher never throws and does not change the simulation trace', async (seed) => {
   const aim = seed % 4 === 0 ? 'apply' : undefined;
   const alone = await exploreSeed(seed, aim);
