@@ -271,6 +271,8 @@ export interface PackageStatus {
   isServedByOther?: true;
   /** This node does not hear the package's node, but the coordinator has seen no reason for a failover. */
   isOnUnheardNode?: true;
+  /** The package's node is silent, and `quorum: none` allows it to go on serving without this node. */
+  mayBeServedAlone?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
   /** The package's networks on which its node loses frames. Absent if there are none. */

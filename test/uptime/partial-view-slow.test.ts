@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Fault } from '../../drivers/scenario/scenario.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
+import { diagnose } from '../../src/render/diagnosis/diagnose.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../src/uptime/intervals.js';
 import { NODES, WEB_ADDRESS } from '../companion/drill/network.js';
 import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
@@ -105,6 +106,24 @@ test('S24: a node without quorum does not call a package down that a peer may se
   await cluster.injectFor({ fault: 'split', groups: [['alpha'], ['beta']] }, 2000);
   expect(cluster.lab.currentOwner(WEB_ADDRESS)).toBe('alpha');
   expect(await verdict(cluster, 'beta')).toMatchObject({ state: 'unknown', cause: 'quorum' });
+});
+
+test('S24: with quorum: none, a package that cannot fail over is down only if its node is known to have stopped', async () => {
+  const cluster = await start(PAIR, { web: { failover: 'manual' } });
+  await cluster.pass(2000, false);
+  const split: Fault = { fault: 'split', groups: [['alpha'], ['beta']] };
+  await cluster.lab.injectFault(split);
+  await cluster.pass(5000, false);
+  expect(cluster.lab.currentOwner(WEB_ADDRESS)).toBe('alpha');
+  expect(await verdict(cluster, 'beta')).toMatchObject({ state: 'unknown', severity: 'critical' });
+  const [problem] = diagnose((await cluster.lab.status('beta'))!);
+  expect(problem!.text).toMatch(/alpha is offline, but .* may still be serving.*failover: manual/);
+  expect(problem!.fix!.command).toBe('baton package start web');
+  await cluster.lab.clearFault(split);
+  await cluster.pass(3000, false);
+  await cluster.lab.injectFault({ fault: 'stop', node: 'alpha' });
+  await cluster.pass(5000, false);
+  expect(await verdict(cluster, 'beta')).toMatchObject({ state: 'down' });
 });
 
 test('S24: a node that is briefly cut off from all peers does not blame its interface', async () => {

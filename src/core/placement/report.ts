@@ -20,7 +20,8 @@ import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
 import { outrankingNodes, packagePrioritiesStatus, preferredNode } from './priorities.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
-import { isLeftOnUnheardNode } from './unheard-owner.js';
+import { isLeftOnUnheardNode, mayBeServedAlone } from './unheard-owner.js';
+import type { PlacementVerdict } from './verdict.js';
 import { explainPlacementCause } from './wording.js';
 
 /** A failover ends within this time, so a package that is not running for longer is reported. */
@@ -211,21 +212,20 @@ export function nodeRoles(snapshot: ClusterSnapshot): NodeStatus['roles'] {
   return Object.fromEntries(Object.keys(snapshot.nodes).map((node) => [node, role(node)]));
 }
 
-/** Returns the pending failbacks by package. The placements are decided again only if there may be one. */
+/** Returns the pending failbacks by package. */
 function failbackStatuses(
   { state, now }: PlacementStageContext,
   snapshot: ClusterSnapshot,
+  verdictOf: (name: string) => PlacementVerdict | undefined,
 ): Record<string, PackageStatus['failback']> {
-  const { placements, orders } = snapshot.document;
+  const { placements } = snapshot.document;
   const away = snapshot.packages.filter((pkg) => {
     const node = placements[pkg.name]?.node;
     return pkg.failback === 'automatic' && node && outrankingNodes(snapshot, pkg, node).length > 0;
   });
-  if (away.length === 0) return {};
-  const { verdicts } = decidePlacements(snapshot, orders);
   const statuses: Record<string, PackageStatus['failback']> = {};
   for (const { name } of away) {
-    const pending = verdicts[name]?.failback;
+    const pending = verdictOf(name)?.failback;
     if (pending === undefined) continue;
     const { node, condition, delayMs, suspended } = pending;
     const remainingMs = Math.max(0, Math.ceil((state.since[condition] ?? now) + delayMs - now));
@@ -241,8 +241,11 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     (node) => membership.isNeededForQuorum(context.env, context.membership, node),
     (name, node) => needsManualFencing(context.env.cluster, name, node),
   );
-  const failbacks = failbackStatuses(context, snapshot);
+  // Deciding the placements again is expensive, and most status reports do not need it.
   let decided: PlacementDecision | undefined;
+  const verdictOf = (name: string): PlacementVerdict | undefined =>
+    (decided ??= decidePlacements(snapshot, orders)).verdicts[name];
+  const failbacks = failbackStatuses(context, snapshot, verdictOf);
   return snapshot.packages.map((pkg) => {
     const { name, enabled, resources } = pkg;
     const priorities = packagePrioritiesStatus(snapshot, pkg);
@@ -262,12 +265,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const since = context.state.seen[name]?.since ?? context.state.startedAt;
     const isOnUnheardNode =
       context.now - since >= downAfterMs(snapshot) &&
-      isLeftOnUnheardNode(
-        context,
-        snapshot,
-        name,
-        () => (decided ??= decidePlacements(snapshot, orders)).verdicts[name],
-      );
+      isLeftOnUnheardNode(context, snapshot, name, () => verdictOf(name));
     return {
       name,
       state,
@@ -280,6 +278,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
       ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
       ...(isOnUnheardNode && { isOnUnheardNode }),
+      ...(mayBeServedAlone(context, snapshot, name) && { mayBeServedAlone: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(netsLossy.length > 0 && { netsLossy }),
       ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),

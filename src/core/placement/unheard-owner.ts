@@ -1,4 +1,4 @@
-/** Recognizes a package whose active node is offline only in the view of this node. */
+/** Recognizes a package whose active node may be offline only in the view of this node. */
 import { knownCoordinator } from '../membership/member.js';
 import type { ClusterSnapshot, PlacementStageContext } from './state.js';
 import type { PlacementVerdict } from './verdict.js';
@@ -14,9 +14,18 @@ export function isLeftOnUnheardNode(
   verdictOf: () => PlacementVerdict | undefined,
 ): boolean {
   const node = snapshot.document.placements[name]?.node ?? '';
-  const health = snapshot.nodes[node]?.health;
-  if ((health !== 'lost' && health !== 'unheard') || snapshot.awaited?.[name] != null) return false;
+  if (!isSilent(snapshot, node) || snapshot.awaited?.[name] != null) return false;
   if ([null, env.self.name, node].includes(knownCoordinator(membership)) || now >= membership.lease.end) return false;
   const verdict = verdictOf();
   return verdict?.to === 'node' && verdict.node !== node;
+}
+
+/** With `quorum: none`, a silent node needs no lease from this one, so its silence does not prove that it has stopped. */
+export function mayBeServedAlone({ env }: PlacementStageContext, snapshot: ClusterSnapshot, name: string): boolean {
+  const placement = snapshot.document.placements[name];
+  return env.cluster.quorum === 'none' && placement?.state === 'run' && isSilent(snapshot, placement.node ?? '');
+}
+
+function isSilent({ nodes }: ClusterSnapshot, node: string): boolean {
+  return nodes[node]?.health === 'lost' || nodes[node]?.health === 'unheard';
 }

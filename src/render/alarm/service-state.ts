@@ -53,7 +53,7 @@ export interface ServiceState {
    * if the package is up.
    */
   reason: string;
-  /** The reasons that `reason` states, if they come from the alarm `package-down`. */
+  /** The reasons that `reason` states, if they come from the alarm `package-down` or concern a silent node. */
   blockers?: Reason[];
   /** What the state rests on, as one or more clauses without a capital or a period. It is never empty. */
   evidence: string;
@@ -187,6 +187,14 @@ function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLooku
   }
   const isNodeAway = node !== null && !isOnline;
   const blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
+  const isFenced = status.membership?.fences.some((it) => it.node === node && it.state === 'shut');
+  if (pkg.mayBeServedAlone && !isFenced) {
+    const others = (blockers ?? []).filter((it) => it.code !== 'node-health' || it.node !== node);
+    const text = `${node} is offline, but with "quorum: none" it may still be serving the package`;
+    const reasons: Reason[] = [{ code: 'quoted', text, node: node! }, ...others];
+    const reason = reasons.map(describeReason).join('; ');
+    return { state: 'unknown', severity: 'critical', cause: 'node', reason, blockers: reasons };
+  }
   if (blockers) return { ...down(isNodeAway ? 'node' : 'other', blockers.map(describeReason).join('; ')), blockers };
   if (isNodeAway) return down('node', `its node ${node} is not online`);
   if (state === 'starting') return down('changing', `it is starting on ${node}`);
