@@ -113,6 +113,17 @@ describe('traffic through the simulated gate', () => {
     expect(closedBy).toBeGreaterThan(4000);
   });
 
+  test('the simulated kernel solicits a neighbor from a virtual IP only while the gate is open for it', () => {
+    addFloatingAddresses();
+    const before = nic.tx;
+    host.neighbours.resolve(nic, 'fd77::2');
+    expect(nic.tx).toBe(before);
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING6], leaseEnd: 4000 });
+    sim.clock.runUntil(3100);
+    host.neighbours.resolve(nic, 'fd77::3');
+    expect(nic.tx).toBe(before + 1);
+  });
+
   test('the simulated firewall blocks outgoing ARP frames whose sender is a blocked address', () => {
     addFloatingAddresses();
     const heard: string[] = [];
