@@ -17,7 +17,7 @@ test('a packet in a routing loop is forwarded a limited number of times', () => 
   });
   sim.clock.runUntil(3000);
   for (const { host, nic, gateway } of [alpha!, beta!]) {
-    const route = { destination: '0.0.0.0/0', table: 254, protocol: 3, scope: 0, type: 1, tos: 0 };
+    const route = { destination: '0.0.0.0/0', table: 254, protocol: 3, scope: 0, type: 1, tos: 0, flags: 0 };
     expect(host.routes.put({ ...route, family: 4, nic: 'eth0', gateway }, 'add')).toBeNull();
     host.neighbours.resolve(nic, gateway);
   }
