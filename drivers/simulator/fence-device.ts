@@ -42,6 +42,10 @@ export class FenceDevice {
     return this.#plan.takes + (this.fault?.how === 'slow' ? this.fault.forMs : 0);
   }
 
+  hasFenced(node: string): boolean {
+    return this.#fenced.has(node);
+  }
+
   /** Performs the fence action on the node and returns the exit code. */
   act(action: string, node: string): number {
     const { fault } = this;

@@ -60,6 +60,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#switchingBack = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
     this.#roleDelays = new RoleDelays(facts);
     clients.onSample(() => {
+      this.#noteFencing();
       this.#noteHarm(lab.activeFaults);
       this.#protectIfCalm();
     });
@@ -159,6 +160,15 @@ export class NoNeedlessOutageInvariant implements Invariant {
     }
   }
 
+  /** Fencing takes a voter away without a fault, and may end long after the pause that caused it. */
+  #noteFencing(): void {
+    const devices = [...this.#lab.network.fences.values()];
+    const fenced = this.#facts.nodes.filter((node) => devices.some((device) => device.hasFenced(node)));
+    for (const { absentUntil } of this.#protected.values())
+      for (const node of fenced)
+        absentUntil.set(node, Math.max(absentUntil.get(node) ?? 0, this.#facts.now() + this.#settleMs));
+  }
+
   /** Tells `RoleDelays` of the faults that may harm a node, alone or together with the active ones. */
   #noteHarm(faults: readonly Fault[]): void {
     if (faults.length === 0) return;
@@ -183,6 +193,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   faulted(fault: Fault, isInjected: boolean): void {
     this.#notePauses(1);
+    this.#noteFencing();
     const now = this.#facts.now();
     const hasDiskFault = this.#lab.activeFaults.some((it) => DISK_FAULTS.includes(it.fault));
     const isSettled = now - this.#changedAt >= this.#settleMs;

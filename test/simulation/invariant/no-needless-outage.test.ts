@@ -1,6 +1,7 @@
 /** Tests which outages invariant S25 excuses. The outage is made by hand, so no daemon runs. */
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { FenceDevice } from '../../../drivers/simulator/fence-device.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
@@ -17,6 +18,8 @@ async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
   const { scenario, nodes } = buildClusterFromSpec('test', spec);
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(scenario);
+  const device = new FenceDevice(lab.network, { shuts: 'ports', takes: 0, switches: [] });
+  lab.network.fences.set('switch', device);
   const facts = Object.assign(new FakeFacts(), { cluster: lab.clusterOf('alpha'), nodes });
   for (const node of nodes) facts.hosts[node] = new FakeHost();
   const alpha = facts.host('alpha');
@@ -47,6 +50,7 @@ async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
       else if (verb === 'halt' || verb === 'refused-halt') ask({ ask: 'node-halt', node }, verb === 'halt');
       else if (verb === 'run') ask({ ask: 'node-run', node });
       else if (verb === 'remove') ask({ ask: 'node-remove', node });
+      else if (verb === 'fence' || verb === 'unfence') device.act(verb === 'fence' ? 'off' : 'on', node);
       else if (verb === 'heal') await lab.clearFault(parseFault(step.slice('heal '.length)));
       else await lab.injectFault(parseFault(step));
     }
@@ -83,6 +87,9 @@ describe('S25: the orderly stop of a standby whose vote is needed', () => {
 describe('S25: the quorum is a majority of the configured voters', () => {
   it.each<[StrategyClusterSpec, string[], boolean]>([
     [{ nodes: 2, arbiter: 'etcd' }, ['power-off beta'], true],
+    [{ nodes: 2, arbiter: 'etcd' }, ['fence beta', 'wait 100'], true],
+    [{ nodes: 2, arbiter: 'etcd' }, ['fence beta', 'arbiter-off'], false],
+    [{ nodes: 2, arbiter: 'etcd' }, ['fence beta', 'wait 100', 'unfence beta', 'wait 5000', 'arbiter-off'], true],
     [{ nodes: 3 }, ['power-off beta'], true],
     [{ nodes: 3 }, ['power-off beta', 'power-off gamma'], false],
     [{ nodes: 3 }, ['remove gamma', 'wait 5000', 'power-off beta'], false],
