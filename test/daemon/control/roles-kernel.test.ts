@@ -205,11 +205,12 @@ describe.skipIf(reason)(`roles on the real kernel ${reason ?? ''}`, () => {
   test("an operator's drill is reported, and the event logs name the authors of forwarded orders and of apply", async () => {
     const nodes = ['alpha', 'beta', 'gamma'];
     const lab = await startCluster(nodes);
-    const coordinator = (await lab.status('alpha'))?.membership?.coordinator;
-    const node = nodes.findLast((name) => name !== coordinator)!;
+    // Whichever node wins the first election, the coordinator's role then follows the package.
+    const [coordinator, node] = ['alpha', 'gamma'];
     await waitUpToAMinute('a drill can run', async () => {
       const status = await lab.status(node);
-      return status?.alarms.length === 0 && status.packages[0]!.ready?.ok === true;
+      const isSettled = status?.membership?.coordinator === coordinator && status.alarms.length === 0;
+      return isSettled && status.packages[0]!.ready?.ok === true;
     });
     const [drill] = await runAs(lab, node, 'operator', ['drill web --stay 100ms --within 20s']);
     expect(drill!.code, drill!.output).toBe(0);
