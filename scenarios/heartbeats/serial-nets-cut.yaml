@@ -68,6 +68,8 @@ steps:
       within: 5s
       holder: { web: beta }
       answers: [10.77.0.100]
+      # The relay's messages must leave room on the line for the renewals of beta's lease.
+      events: { 'beta lease': 0 }
   - at: 14s
     heal: split alpha|beta
     expect:

@@ -93,6 +93,9 @@ function isForLine(part: HeartbeatPart): boolean {
  */
 function hasRoom(env: NodeEnvironment, parts: readonly HeartbeatPart[], waitMs: Ms): boolean {
   const { heartbeatMs } = env.cluster.timing;
-  if (!parts.some(({ kind }) => kind === PART_KIND.piece)) return waitMs <= heartbeatMs;
-  return waitMs <= heartbeatMs / 4 && env.random() < 0.5;
+  const has = (...kinds: number[]): boolean => parts.some(({ kind }) => kinds.includes(kind));
+  if (has(PART_KIND.piece)) return waitMs <= heartbeatMs / 4 && env.random() < 0.5;
+  // A relayed move fills the line. The renewal of a lease goes first, and then the path test for which the move waits.
+  if (has(PART_KIND.append, PART_KIND.answer, PART_KIND.grant)) return waitMs <= 1.5 * heartbeatMs;
+  return waitMs <= (has(PART_KIND.relay) ? heartbeatMs / 2 : heartbeatMs);
 }
