@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { packageRoot } from '../src/config/version.js';
 
-const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20', '0.3.0': 'c4aa677', '0.4.0': 'd694ee1' };
+const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20', '0.3.0': 'c4aa677', '0.4.0': 'd694ee1', '0.5.0': '6e75b0e' };
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
