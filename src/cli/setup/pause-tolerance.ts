@@ -8,9 +8,11 @@ const REASONS: Readonly<Record<PauseCause, string>> = {
   'virtual-machine': 'a snapshot can pause a virtual machine',
   'no-real-time': 'load can delay batond without real-time priority',
 };
-const TOLERANT = formatConfigDuration(TIMING_PROFILES.calm.nodeTimeoutMs);
+/** The lease outlasts a pause of 2.5 s, and a failover takes no longer than the 3.3 s of keepalived's defaults. */
+const TOLERANT = '3s';
 const HOW_TO_SHORTEN = `for a faster failover, set ${formatConfigDuration(TIMING_PROFILES.default.nodeTimeoutMs)} and run: baton apply`;
-const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: ${TOLERANT} \\} # .*; ${HOW_TO_SHORTEN}\\n`, 'm');
+/** Also matches the 5s in files that 0.5.0 generated. */
+const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: (?:${TOLERANT}|5s) \\} # .*; ${HOW_TO_SHORTEN}\\n`, 'm');
 
 /** A file that already has a timing keeps it. */
 export function toleratePauses(file: ConfigEditor, cause: PauseCause | null): void {

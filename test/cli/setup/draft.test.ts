@@ -197,7 +197,8 @@ test('only a host that can pause gets a longer nodeTimeout, which an import remo
   const [plain = '', ...tolerant] = ([null, 'virtual-machine', 'no-real-time'] as const).map(
     (cause) => draftNewConfig('shop', '/key', 'alpha', found, cause).text,
   );
-  expect([plain, ...tolerant].map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 5000, 5000]);
+  expect([plain, ...tolerant].map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 3000, 3000]);
   expect(tolerant.map(withoutGeneratedTiming)).toEqual([plain, plain]);
-  expect(withoutGeneratedTiming(tolerant[0]!.replace('5s', '8s'))).toContain('8s');
+  expect(withoutGeneratedTiming(tolerant[0]!.replace('3s', '5s')), 'a file from 0.5.0').toBe(plain);
+  expect(withoutGeneratedTiming(tolerant[0]!.replace('3s', '8s'))).toContain('8s');
 });

@@ -55,7 +55,7 @@ test('the file stays recognizable through later joins, and a joining virtual mac
   const files = [SINGLE, `${SINGLE}# note\n`, PAIR, WITH_TIE_BREAKER];
   expect(files.map(isCreatedByInit)).toEqual([true, true, true, true]);
   expect(files.map(isUneditedSinceInit)).toEqual([true, false, false, false]);
-  expect(files.map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 1000, 5000, 5000]);
+  expect(files.map((text) => parseCluster(text).timing.nodeTimeoutMs)).toEqual([1000, 1000, 3000, 3000]);
   expect(PAIR).toContain('nodes: [ alpha, beta ] # in order of preference');
   expect(WITH_TIE_BREAKER).not.toContain('may both answer');
 });
