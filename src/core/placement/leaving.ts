@@ -5,11 +5,13 @@ import { findBlocker, packageNets, packageNetsDownOrUnknown } from './eligibilit
 import {
   findCheckFailure,
   failsOnlyOptionalChecks,
+  hasLeaderCheck,
   passedChecksSinceFailure,
   unmetRequiredCheck,
 } from './check-results.js';
 import { chooseBestNode, progressivelyRelaxedSnapshots } from './choice.js';
 import { explainFailoverDelay } from './damping.js';
+import { isProgram } from './programs.js';
 import {
   canMoveAutomatically,
   isPackageEnabled,
@@ -46,7 +48,7 @@ export function decidePackageMoveOffNode(
   if (!mayMove && cause !== 'program-failed') return stayOr([{ code: 'no-failover', failover: candidate.failover }]);
   const others = mayMove ? allowed.filter((it) => it !== node) : [];
   const steady = others.filter(
-    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(snapshot, candidate, it)),
+    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && isBetterThanStopping(inputs, it)),
   );
   const chosen = destination(inputs, node, cause, steady, failsRequired);
   if (chosen.node === null) {
@@ -110,6 +112,16 @@ function isSteadyFor(
 ): boolean {
   if (cause === 'net-down') return hasStableNets(snapshot, candidate, to);
   return cause !== 'check-failed' || passedChecksSinceFailure(snapshot, candidate, to, from);
+}
+
+/**
+ * Returns whether a package that a required check stops may go to `node` without a new pass there. Addresses lose nothing
+ * if that node is about to fail too, but programs, storage and the clients of a former leader could.
+ */
+function isBetterThanStopping({ snapshot, candidate }: PackagePlacementInputs, node: string): boolean {
+  if (candidate.exclusive || candidate.resources.some(isProgram) || hasLeaderCheck(candidate))
+    return failsOnlyOptionalChecks(snapshot, candidate, node);
+  return unmetRequiredCheck(snapshot, candidate, node) === null;
 }
 
 function whyUnsteady({ snapshot, candidate }: PackagePlacementInputs, cause: PlacementCause, node: string): Reason {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Package, PackageProgram } from '../../../src/config/cluster.js';
+import type { Package } from '../../../src/config/cluster.js';
 import type { RecentFailoverSeries } from '../../../src/core/membership/cluster-state.js';
 import { withUpdatedFailoverCounts } from '../../../src/core/placement/damping.js';
 import { decidePlacements } from '../../../src/core/placement/placement.js';
@@ -11,23 +11,13 @@ import {
   decidePlacementFor,
   SAMPLE_EPOCH,
   makePackage,
+  PROGRAM,
   makeSnapshot,
   formatPlacementChanges,
   type SnapshotSetup,
 } from './snapshots.js';
 
 const NOW = 1_000_000;
-const PROGRAM: PackageProgram = {
-  kind: 'service',
-  id: '1',
-  name: 'app',
-  commands: { start: ['/bin/app'] },
-  deferred: false,
-  everyMs: 1000,
-  timeoutMs: 1000,
-  restarts: 0,
-  restartWindowMs: 1000,
-};
 const withProgram = (more: Partial<Package> = {}): Package[] => [
   makePackage('web', { resources: [...makePackage('web').resources, PROGRAM], exclusive: false, ...more }),
 ];

@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { Package } from '../../../src/config/cluster.js';
 import { predictFailoverReadiness } from '../../../src/core/placement/failover-readiness.js';
 import type { NodeSnapshot } from '../../../src/core/placement/state.js';
 import {
+  PROGRAM,
   TCP_CHECK,
   decidePlacementFor,
   makePackage,
@@ -18,6 +20,7 @@ const verdict = (passes: boolean | null, failing: number | null): Partial<NodeSn
   checks: { web: { passes, failing, failure: passes === null ? 0 : 1 } },
 });
 const passes = verdict(true, null);
+const passedEarlier = { checks: { web: { passes: true, failing: null, failure: 0 } } };
 const unknown = verdict(null, null);
 const failsRequired = verdict(false, 0);
 const failsOptional = verdict(false, 1);
@@ -99,6 +102,29 @@ describe('a required check', () => {
       ).toEqual(change);
     },
   );
+
+  test.each<[string, Partial<Package>, string[]]>([
+    ['only addresses moves', {}, ['web@beta']],
+    ['a program waits', { resources: [PROGRAM] }, []],
+    ['exclusive storage waits', { exclusive: true }, []],
+    ['a leader check waits', leader[0]!, []],
+  ])('if the standby last passed before the failure, a stopped package with %s', (_, more, change) => {
+    const setup = {
+      ...halted,
+      packages: [{ ...required[0]!, ...more }],
+      nodes: { alpha: failsRequired, beta: passedEarlier },
+    };
+    expect(formatPlacementChanges(decidePlacementFor(setup))).toEqual(change);
+  });
+
+  test('a package that fails only an optional check stays until the standby passes again', () => {
+    const setup = {
+      packages: required,
+      placements: ['web@alpha'],
+      nodes: { alpha: failsOptional, beta: passedEarlier },
+    };
+    expect(formatPlacementChanges(decidePlacementFor(setup))).toEqual([]);
+  });
 
   test("after a required health check fails, a repeated move is delayed, unless the check tests for a database's or other service's leader", () => {
     const setup: SnapshotSetup = {

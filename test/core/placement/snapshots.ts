@@ -1,6 +1,6 @@
 /** Builds cluster snapshots for table-driven placement tests. Everything is healthy unless the test specifies otherwise. */
 import { PACKAGE_DEFAULTS } from '../../bare-cluster.js';
-import type { HealthCheck, Package } from '../../../src/config/cluster.js';
+import type { HealthCheck, Package, PackageProgram } from '../../../src/config/cluster.js';
 import { clientNetsByPackage } from '../../../src/core/client-nets.js';
 import type { OperatorOverrides, Placement } from '../../../src/core/membership/cluster-state.js';
 import { decidePlacements, type PlacementDecision } from '../../../src/core/placement/placement.js';
@@ -23,6 +23,18 @@ export function makePackage(name: string, more: Partial<Package> = {}): Package 
     ...more,
   };
 }
+
+export const PROGRAM: PackageProgram = {
+  kind: 'service',
+  id: '1',
+  name: 'app',
+  commands: { start: ['/bin/app'] },
+  deferred: false,
+  everyMs: 1000,
+  timeoutMs: 1000,
+  restarts: 0,
+  restartWindowMs: 1000,
+};
 
 export const EMPTY_ORDERS: OperatorOverrides = {
   clusterHalted: false,
