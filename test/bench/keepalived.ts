@@ -8,6 +8,7 @@ import { isIPv6 } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { signalAll } from '../../drivers/namespaces/power.js';
 
 /** The VRRP priorities by rank. A planned move applies a weight that drops the first node below the others. */
 const PRIORITIES = [181, 171, 161];
@@ -32,6 +33,8 @@ export interface KeepalivedNodeOptions {
   /** The node's position in the order of preference, starting at 0. */
   rank: number;
   tracking?: KeepalivedTracking | undefined;
+  /** Further lines of the VRRP instance. */
+  settings?: string;
 }
 
 /** Returns an installation hint if keepalived is missing, or null if it is installed. */
@@ -88,18 +91,13 @@ export class Keepalived {
     this.#ended = new Promise((resolve) => child.on('close', () => resolve()).on('error', () => resolve()));
   }
 
-  /** Sends a signal to keepalived and to its separate worker process. */
+  /** Sends a signal to keepalived and to its worker, which is in the same process group. */
   signal(signal: NodeJS.Signals): void {
-    const { stdout } = spawnSync('ip', ['netns', 'pids', this.#place.namespace], { encoding: 'utf8' });
-    for (const pid of stdout.split('\n').filter(Boolean)) {
-      const { stdout: name } = spawnSync('ps', ['-o', 'comm=', '-p', pid], { encoding: 'utf8' });
-      if (name.trim() === 'keepalived') process.kill(Number(pid), signal);
-    }
+    if (this.#child?.pid !== undefined) signalAll([-this.#child.pid], signal);
   }
 
   async end(signal: NodeJS.Signals): Promise<void> {
     if (this.#child === null) return;
-    this.#child = null;
     if (signal === 'SIGTERM') process.kill(Number(readFileSync(join(this.#place.folder, 'pid'), 'utf8')), signal);
     else {
       // The worker would shut down gracefully when its parent dies, so it is suspended first.
@@ -107,6 +105,9 @@ export class Keepalived {
       this.signal(signal);
     }
     await this.#ended;
+    this.#child = null;
+    // A killed worker may not have been reaped yet, and its PID file would then prevent the next start.
+    for (const name of ['pid', 'vrrp_pid']) rmSync(join(this.#place.folder, name), { force: true });
     rmSync(join('/run/keepalived', this.#place.namespace), { recursive: true, force: true });
   }
 
@@ -137,6 +138,7 @@ track_file weight {
 ${this.#place.tracking?.definition ?? ''}
 vrrp_instance web {
   ${this.#place.tracking?.reference ?? ''}
+  ${this.#place.settings ?? ''}
   state BACKUP
   interface eth0
   virtual_router_id 51

@@ -14,6 +14,7 @@ import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
 import { unitCrashBench } from './unit-crash.js';
 import { dnsBench } from './dns.js';
+import { duelBench } from './duel/bench.js';
 import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
@@ -47,6 +48,7 @@ const BENCHES: Record<string, Bench> = {
   'floating-switch': floatingSwitchBench,
   takeover: takeoverBench,
   quorums: quorumsBench,
+  duel: duelBench,
   outages: outagesBench,
   'link-quality': linkQualityBench,
   'link-history': linkHistoryBench,

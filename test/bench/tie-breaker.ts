@@ -17,12 +17,14 @@ export function withTieBreakerHost(network: Scenario): Scenario {
   return { ...network, topology: { ...topology, clients: { ...topology.clients, [TIE_BREAKER.host]: host } } };
 }
 
+type Lab = Pick<NamespacesLab, 'namespaceOf' | 'pathOf' | 'runCommand'>;
+
 /** The process ends with the lab, which kills everything in its namespaces. */
 export class LabTieBreaker {
-  readonly #lab: NamespacesLab;
+  readonly #lab: Lab;
   #server: BackgroundProcess | null = null;
 
-  constructor(lab: NamespacesLab) {
+  constructor(lab: Lab) {
     this.#lab = lab;
   }
 
