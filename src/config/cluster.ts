@@ -324,6 +324,8 @@ export interface Cluster {
   port: number;
   /** The quorum settings as configured. If absent, a majority of the nodes forms the quorum. */
   quorum?: 'none' | Quorum;
+  /** With `quorum: none`, set if a node without its peer serves although no ping target answers. */
+  onTargetLoss?: 'keep';
   /**
    * How a node without a lease is kept from serving virtual IPs: nftables rules block them (`gate`), their address
    * lifetimes expire (`lifetime`), or not at all (`none`).

@@ -189,6 +189,7 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     nodes: Object.entries(file.nodes).map(([name, node]) => composeNode(name, node, nets)),
     timing: composeTiming(file.timing),
     quorum: typeof file.quorum === 'object' ? composeQuorum(file.quorum) : file.quorum,
+    onTargetLoss: file.onTargetLoss === 'keep' ? file.onTargetLoss : undefined,
     fence: file.fence,
     fenceAgents: file.fenceAgents.map((agent) => composeFenceAgent(agent, nodes)),
     packages: Object.entries(file.packages).map(([name, pack]) => composePackage(name, pack)),

@@ -171,6 +171,12 @@ quorum:
   #   for this long, including the boot. Increase this if your servers boot slowly. Default: `10s`.
   startWait: 10s
 
+# onTargetLoss: With `quorum: none`, what a node does that has lost both its peer and its ping targets. With
+#   `surrender`, it stops serving, because it may be the one that is cut off. With `keep`, it serves while it has a link,
+#   so a node that is cut off keeps answering on its side, as with keepalived. `baton init` and `baton import` write
+#   `keep`. The key is ignored with a quorum or fence agents. See docs/configuring/quorum.md. Default: `surrender`.
+onTargetLoss: surrender
+
 # fence: How a node without a lease is prevented from answering for virtual IPs. `gate` blocks the addresses with
 #   nftables rules. `lifetime` gives the addresses a lifetime so that the kernel removes them, and needs a `margin` of
 #   at least 1.1s. With `none`, the kernel does not enforce the lease, so a hung batond can cause split brain. See

@@ -191,6 +191,7 @@ export const CONFIG_FILE_SECRECY_RULES: SecrecyRulesByField = {
     [SHORTHAND_VALUE_RULE_KEY]: 'only-none',
     ...publicFields('onArbiterLoss', 'startWait'),
   },
+  onTargetLoss: 'public',
   commandsFrom: 'public',
   watchdog: publicFields('device', 'timeout'),
   log: publicFields('level', 'format', 'file', 'keep'),

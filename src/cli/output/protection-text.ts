@@ -3,6 +3,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
+import { keepsServingWithoutTarget } from '../../core/membership/isolation.js';
 import type { NodeStatus } from '../../core/status.js';
 import { joinWithAnd } from '../../render/text/words.js';
 import { wrapWords } from '../../render/text/wrap.js';
@@ -54,7 +55,10 @@ function addPackage(summary: ProtectionSummary, cluster: Cluster, pkg: Package, 
     summary.unprotected.push(`A failure of ${current.node}: ${current.ready.why.join('; ')}.`);
   else {
     const time = formatConfigDuration(cluster.timing.nodeTimeoutMs);
-    const needsRouter = cluster.quorum === 'none' && cluster.nets.some(({ targets }) => targets.length > 0);
+    const needsRouter =
+      cluster.quorum === 'none' &&
+      !keepsServingWithoutTarget(cluster) &&
+      cluster.nets.some(({ targets }) => targets.length > 0);
     const condition = needsRouter ? ', if it reaches the router' : '';
     summary.protected.push(`A failed server. Another one takes over ${subject} after about ${time}${condition}.`);
     if (checks !== '' && failing.length === 0)

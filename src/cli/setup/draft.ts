@@ -80,6 +80,13 @@ export function describeHost(
   for (const [i, net] of nets.entries()) putNet(file, node, networkName(i), net);
 }
 
+/** Lets a new pair without a quorum serve while its router is away. */
+export function keepServingWithoutTarget(file: ConfigEditor): void {
+  file.set(['onTargetLoss'], 'keep', {
+    comment: 'serve while the router is away; a node that is cut off keeps answering on its side, as with keepalived',
+  });
+}
+
 export function draftNewConfig(
   cluster: string,
   key: string,

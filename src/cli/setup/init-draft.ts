@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { ConfigEditor } from '../../config/editor.js';
 import type { CheckSetting } from './check-flag.js';
-import { describeHost, networkName, type NewClusterOptions } from './draft.js';
+import { describeHost, keepServingWithoutTarget, networkName, type NewClusterOptions } from './draft.js';
 import type { DiscoveredNet } from './survey.js';
 
 export const PACKAGE_NAME = 'vip';
@@ -36,6 +36,7 @@ export function draftFirstPackage(
   file.set(['quorum'], 'none', {
     comment: 'two nodes may both answer if they lose contact; on a third machine, run: baton join NODE --tie-breaker',
   });
+  keepServingWithoutTarget(file);
   file.set(['packages', PACKAGE_NAME, 'nodes'], [options.node], { comment: 'in order of preference' });
   const resources = addresses.map(({ address, net }) => ({ address, net: networkName(nets.indexOf(net)) }));
   file.set(['packages', PACKAGE_NAME, 'resources'], resources);

@@ -143,14 +143,25 @@ function heartbeatAddressPair(own: readonly IpPrefix[], others: readonly IpPrefi
   return null;
 }
 
+/** Returns whether a node that is cut off from its peer and its targets could still attract the clients of both sides. */
+export function movesAddressesBeyondLan({ nets, packages }: Cluster): boolean {
+  return nets.some(({ routed }) => routed) || packages.some(({ providerAddresses }) => providerAddresses !== undefined);
+}
+
 function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
   if (cluster.quorum !== 'none' || cluster.nodes.length < 2) return [];
-  return [
+  const findings: ConfigFinding[] = [
     {
       path: ['quorum'],
       text: 'with quorum: none, both nodes may serve the same virtual IPs if they lose contact (split brain); add an arbiter or a third node to prevent this',
     },
   ];
+  if (cluster.onTargetLoss === 'keep' && cluster.fenceAgents.length === 0 && movesAddressesBeyondLan(cluster))
+    findings.push({
+      path: ['onTargetLoss'],
+      text: 'with onTargetLoss: keep, a node that is cut off may take provider addresses or routes from its working peer; remove this key',
+    });
+  return findings;
 }
 
 function floatingAddresses(cluster: Cluster): ConfigFinding[] {

@@ -280,6 +280,7 @@ export function clusterSchema(nets: readonly string[]) {
       nodes: recordByName(field.name, node(nets), 'a mapping from names to nodes'),
       timing: timing.default('default'),
       quorum: quorum.optional(),
+      onTargetLoss: choice('surrender', 'keep').default('surrender'),
       fence: choice('gate', 'lifetime', 'none').default('gate'),
       fenceAgents: z.array(fenceAgent, 'a list of fence agents').default([]),
       watchdog: watchdog.optional(),

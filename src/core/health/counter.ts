@@ -57,6 +57,11 @@ export function hasRxCounterMoved(nic: NicState, withinMs: Ms, now: Ms): boolean
   return now - nic.movedAt <= withinMs + counterLagMs(nic);
 }
 
+/** Returns whether the receive counter proves that a frame arrived after that time, however late it was counted. */
+export function hasCountedFrameAfter(nic: NicState, at: Ms, pollMs: Ms): boolean {
+  return nic.movedAt - counterLagMs(nic) - pollMs * (1 + LATENESS_FRACTION) > at;
+}
+
 /** Returns whether the receive counter stayed unchanged in the latest reading that could have shown a frame. */
 export function isRxCounterStalled(nic: NicState, pollMs: Ms, now: Ms): boolean {
   return !hasRxCounterMoved(nic, pollMs * (1 + LATENESS_FRACTION), now);

@@ -80,8 +80,11 @@ import { batchIntervalMs } from '../batching.js';
 export type { NicHealthVerdict } from './nic-state.js';
 export type { HealthState } from './state.js';
 export {
+  clientLinkSince,
+  hasClientFrameAfterPeer,
   hasLinkTowardTargets,
   hasTargetRepliedSince,
+  missesWorkingTarget,
   reachesPingTarget,
   clientReachability,
   type ClientReachability,

@@ -1,8 +1,13 @@
 /** Determines whether this node or a peer can reach anything outside the cluster. */
+import type { Cluster } from '../../config/cluster.js';
+import { clientNetsByPackage } from '../client-nets.js';
+import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetName, hasPingTargets, targetsOnBridgedNet } from './bridged.js';
-import { hasRxCounterMoved } from './counter.js';
+import { hasCountedFrameAfter, hasRxCounterMoved } from './counter.js';
+import type { NicState } from './nic-state.js';
+import { lastFrameAt } from './sign-of-life.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import { hasAnsweringPingTarget } from './target.js';
 import { isNetUp } from './peer-messaging.js';
@@ -16,6 +21,16 @@ export function reachesPingTarget(env: NodeEnvironment, state: HealthState, now?
   return Object.values(state.nics).some((nic) => hasAnsweringPingTarget(env, nic, now));
 }
 
+/**
+ * Returns whether a ping target answers another NIC, but not one of this node's. The verdict must have lasted, because
+ * it can appear for a moment when the target itself fails.
+ */
+export function missesWorkingTarget(env: NodeEnvironment, { nics }: HealthState, now: Ms): boolean {
+  return Object.values(nics).some(
+    ({ verdict }) => verdict.reason === 'unreachable' && now - verdict.since >= 2 * env.cluster.timing.pollMs,
+  );
+}
+
 /** Returns whether any ping target has replied after that time. */
 export function hasTargetRepliedSince({ nics }: HealthState, since: Ms): boolean {
   return Object.values(nics).some(({ targets }) => Object.values(targets).some(({ answeredAt }) => answeredAt > since));
@@ -27,6 +42,33 @@ export function hasLinkTowardTargets(env: NodeEnvironment, { nics }: HealthState
   return Object.values(nics).some(
     ({ link, net }) => link === 'up' && targetsOnBridgedNet(env, env.self.name, net).length > 0,
   );
+}
+
+const allClientNets = memoizeByObject(
+  (cluster: Cluster) => new Set(Object.values(clientNetsByPackage(cluster)).flat()),
+);
+
+/** Returns the NICs with a link on which clients can arrive. Any NIC counts if no package names a network of this node. */
+function linkedClientNics(env: NodeEnvironment, { nics }: HealthState): NicState[] {
+  const named = env.self.nets.filter(({ net }) => allClientNets(env.cluster).has(net));
+  return (named.length > 0 ? named : env.self.nets)
+    .flatMap(({ primary, standby }) => [primary, ...standby].map((name) => nics[name]!))
+    .filter(({ link }) => link === 'up');
+}
+
+/** Returns the time since which this node has had a link to its clients, or Infinity if it has none. */
+export function clientLinkSince(env: NodeEnvironment, state: HealthState): Ms {
+  return Math.min(...linkedClientNics(env, state).map(({ linkAt = NEVER }) => linkAt));
+}
+
+/**
+ * Returns whether any frame has arrived on a client network after the peer's next message was due. The peer's silence is
+ * then not caused by an interface that receives nothing.
+ */
+export function hasClientFrameAfterPeer(env: NodeEnvironment, state: HealthState, node: string): boolean {
+  const { heartbeatMs, pollMs } = env.cluster.timing;
+  const heardAt = Math.max(state.peers[node]?.heardAt ?? NEVER, lastFrameAt(state, node));
+  return linkedClientNics(env, state).some((nic) => hasCountedFrameAfter(nic, heardAt + heartbeatMs, pollMs));
 }
 
 /**

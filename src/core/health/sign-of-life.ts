@@ -15,7 +15,7 @@ import type { PeerState } from './peer-state.js';
  * Returns the time of the last poll frame from that node, or `NEVER`. If `nets` is given, only those bridged networks
  * count.
  */
-function lastFrameAt({ nics }: HealthState, node: string, nets?: readonly string[]): Ms {
+export function lastFrameAt({ nics }: HealthState, node: string, nets?: readonly string[]): Ms {
   let last = NEVER;
   for (const name in nics) {
     const { hears, net } = nics[name]!;

@@ -131,8 +131,6 @@ export function whyForceStartIsRefused({ env, state, now }: MembershipContextWit
     election.role !== 'coordinator' && now - (coordinator === null ? NEVER : state.coordinatorHeardAt) < nodeTimeoutMs;
   if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election)))
     return `--force is not needed: the cluster has a quorum, and ${coordinator ?? env.self.name} is its coordinator`;
-  if (state.kind === 'solo')
-    return '--force has no effect with "quorum: none": a node starts on its own as soon as it reaches a ping target';
   if (!isRecordOnDisk(state))
     return 'the state directory cannot be written. Free some space or repair the file system first';
   const newer = otherNodeNames(env).find((name) => {

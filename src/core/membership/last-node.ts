@@ -1,15 +1,25 @@
 /**
- * Decides what a node with `quorum: none` may conclude from its peer's absence (rules O1, O6 and O7). There is no vote
- * that could keep the peer from returning, so the address itself shows whether the last node still serves.
+ * Decides what a node with `quorum: none` may conclude from its peer's absence (rules O1, O6, O7, O10 and O11). There is no
+ * vote that could keep the peer from returning, so the address itself shows whether the last node still serves.
  */
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import { hasLinkTowardTargets, hasTargetRepliedSince, isAliveWithoutHeartbeats } from '../health/monitor.js';
+import { hasPingTargets } from '../health/bridged.js';
+import {
+  clientLinkSince,
+  missesWorkingTarget,
+  reachesPingTarget,
+  hasLinkTowardTargets,
+  hasTargetRepliedSince,
+  isAliveWithoutHeartbeats,
+} from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { isRoutedNet } from '../routed.js';
 import type { NodeEnvironment } from '../environment.js';
-import { isServingBesideNewcomer } from './newcomer.js';
+import { ISOLATION } from '../wire/health-flags.js';
+import { HEARTBEAT_LAG_TIMEOUTS, keepsServingWithoutTarget } from './isolation.js';
+import { isServingBesideRival } from './newcomer.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions, type MembershipPeer } from './state.js';
 
 /** The silence after which a node may serve without a lease. An ordinary failover is over by then, and never probes. */
@@ -25,7 +35,7 @@ export function peerOf({ env, state }: MembershipContextWithoutActions): Members
 export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
   const { env, state, now } = context;
   const peer = peerOf(context);
-  const mayWait = state.isLastNode === true || isServingBesideNewcomer(context, health);
+  const mayWait = state.isLastNode === true || isServingBesideRival(context, health);
   if (mayWait && isAliveWithoutHeartbeats(env, health, otherNodeNames(env)[0] ?? '', now))
     state.peerReturningSince ??= now;
   else delete state.peerReturningSince;
@@ -43,23 +53,68 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
 
 /**
  * Rule O1: returns whether the heartbeats of a returning peer may still follow its first poll frames. The wait ends
- * before a daemon that has just started could lead alone. If a newcomer serves already, the wait also covers the second
- * that address resolution can take, because only heartbeats show which node came first (rule O9).
+ * before a daemon that has just started could lead alone. If both nodes serve, the wait also covers the second
+ * that address resolution can take, because only heartbeats show which one should continue (rules O9 and O12).
  */
 export function isAwaitingReturningPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { env, state, now } = context;
   if (state.peerReturningSince === undefined) return false;
-  const timeouts = isServingBesideNewcomer(context, health) ? 1.5 : 0.5;
+  const timeouts = isServingBesideRival(context, health) ? HEARTBEAT_LAG_TIMEOUTS : 0.5;
   return now - state.peerReturningSince < timeouts * env.cluster.timing.nodeTimeoutMs;
 }
 
-/** Rule O1: returns whether this node may lead although no ping target answers. Without a link, it serves nobody. */
-export function mayLeadWithoutTarget(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  return (
-    context.state.isLastNode === true &&
-    !isPeerRunningUnheard(context, health) &&
-    hasLinkTowardTargets(context.env, health)
-  );
+/** Returns whether this node has a link without which it would serve nobody. */
+function hasRequiredLink(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { env } = context;
+  if (hasPingTargets(env) && !keepsServingWithoutTarget(env.cluster)) return hasLinkTowardTargets(env, health);
+  // A brief loss of carrier changes nothing, because the peer cannot have taken over yet.
+  const peer = peerOf(context);
+  return peer === undefined || peer.health === 'suspect' || clientLinkSince(env, health) < Infinity;
+}
+
+/** Rules O1 and O11: returns whether this node must not lead without its peer, because it may be the isolated one. */
+export function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { env, state, now } = context;
+  if (!hasRequiredLink(context, health)) return true;
+  const isLeading = state.election.role === 'coordinator';
+  // To begin leading, a node needs a recent reply.
+  const reachesTarget = reachesPingTarget(env, health, isLeading ? undefined : now);
+  if (reachesTarget === true) return false;
+  if (isPeerRunningUnheard(context, health))
+    return reachesTarget === false && (state.isolation === undefined || missesWorkingTarget(env, health, now));
+  if (state.isLastNode) return false;
+  if (state.isolation === undefined) return reachesTarget === false;
+  if (isLeading || state.isolation.degree !== ISOLATION.noFrames) return false;
+  // Without targets, every failover on a quiet network looks like this. It waits only on a new link, which spanning tree may block.
+  const { heardAt } = peerOf(context)!;
+  return reachesTarget === false || (heardAt !== NEVER && clientLinkSince(env, health) > heardAt);
+}
+
+/** Rule O10: returns whether this node's link is so new that the heartbeats of a working peer may not have arrived yet. */
+export function isListeningForPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { env, state, now } = context;
+  const [name] = otherNodeNames(env);
+  const linkSince = clientLinkSince(env, health);
+  const { nodeTimeoutMs, pollMs } = env.cluster.timing;
+  // A daemon that has just started listens anyway.
+  if (name === undefined || linkSince === Infinity || linkSince < state.startedAt + pollMs) return false;
+  const timeouts = isAliveWithoutHeartbeats(env, health, name, now) ? HEARTBEAT_LAG_TIMEOUTS : 0.5;
+  return now - linkSince < timeouts * nodeTimeoutMs;
+}
+
+/** Rule O1: takes an operator's word that the peer is off. Returns the reason for a refusal, or null. */
+export function forceLastNode(
+  context: MembershipContextWithoutActions,
+  health: HealthState,
+  dryRun: boolean,
+): string | null {
+  const peer = peerOf(context);
+  if (peer?.health === 'alive' || peer?.health === 'suspect' || isPeerRunningUnheard(context, health))
+    return `--force is not possible, because ${otherNodeNames(context.env)[0]!} is running`;
+  if (!hasRequiredLink(context, health))
+    return '--force is not possible, because this node has no link. Check its cables';
+  if (!dryRun) context.state.isLastNode = true;
+  return null;
 }
 
 /** Returns whether the peer's daemon runs, although its heartbeats are blocked or belong to another configuration. */
@@ -76,7 +131,7 @@ function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: 
 export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const peer = peerOf(context);
   if (peer?.health === 'alive' && peer.standing?.role === 'coordinator') return true;
-  return isPeerRunningUnheard(context, health) || !hasLinkTowardTargets(context.env, health);
+  return isPeerRunningUnheard(context, health) || !hasRequiredLink(context, health);
 }
 
 function canProbeOnNet(cluster: Cluster, net: string): boolean {

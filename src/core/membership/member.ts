@@ -77,10 +77,12 @@ import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
 import { handleRoleTransfer, isPassingRole, nextOfferAt, shouldSeekRole, transferRoleIfDue } from './role-transfer.js';
 import { decideWhetherToOutlastDisk } from './stalled-disk.js';
 import { bestClientReachInOwnPartition } from './arbiter-yield.js';
-import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum, outbidNewcomer } from './solo.js';
+import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum, outbidPeer } from './solo.js';
 import { assumeUnleasedAtStartup, updateUnleasedServing } from './sole-voter.js';
 import { membershipKind } from './quorum-switch.js';
 import { updateNewcomerStatus } from './newcomer.js';
+import { updateIsolation } from './isolation.js';
+import { forceLastNode } from './last-node.js';
 import { flushOutbox } from './outbox.js';
 import {
   countDroppedInput,
@@ -293,7 +295,7 @@ function handleStall({ env, state, now }: MembershipContextWithoutActions, forMs
 function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
   const { env, state } = context;
   handleHeartbeatHeader(context, heartbeat);
-  outbidNewcomer(context, heartbeat.node);
+  outbidPeer(context, heartbeat.node);
   for (const part of heartbeat.parts) {
     if (!isMembershipMessagePart(part)) continue;
     const message = decodeMembershipMessage(part, packageNames(env));
@@ -355,6 +357,7 @@ function reconcile(context: MembershipInputContext, input: Input): void {
   const mayJudgeSilence = input.kind === 'woke';
   const mustNotLead = isLaterClone(health) || env.file.leftWith !== undefined;
   if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
+  updateIsolation(context, health);
   if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
   else {
     formClusterIfAllPresent(context);
@@ -578,11 +581,13 @@ export function isStillNeededByPeers(env: NodeEnvironment, state: MembershipStat
 export function forceStartCluster(
   env: NodeEnvironment,
   state: MembershipState,
+  health: HealthState,
   now: Ms,
   dryRun: boolean,
   out: Action[],
 ): string | null {
   const context = { env, state, now, out };
+  if (state.kind === 'solo') return whyForceStartIsRefused(context) ?? forceLastNode(context, health, dryRun);
   const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context);
   scheduleNextStep(context, false);
   return refusal;

@@ -7,6 +7,7 @@
 import { peerPresence, setOwnPresence } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
+import { ISOLATION } from '../wire/health-flags.js';
 import { endNewcomerStatus } from './boot.js';
 import { NEVER, otherNodeNames, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
 
@@ -16,7 +17,7 @@ const AGE_ERROR_MS: Ms = 2000;
 const FAILOVER_TIMEOUTS = 2;
 
 /** Returns whether this node leads, and has started a package. */
-function isServing({ env, state }: MembershipContextWithoutActions): boolean {
+export function isServing({ env, state }: MembershipContextWithoutActions): boolean {
   return state.election.role === 'coordinator' && Object.values(env.jobs).some((job) => job.state !== 'halted');
 }
 
@@ -27,7 +28,11 @@ function isServing({ env, state }: MembershipContextWithoutActions): boolean {
 export function updateNewcomerStatus(context: MembershipContext, health: HealthState): void {
   const { env, state } = context;
   if (state.peers[otherNodeNames(env)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
-  setOwnPresence(health, { isNewcomer: state.newcomer !== undefined, isServing: isServing(context) });
+  setOwnPresence(health, {
+    isNewcomer: state.newcomer !== undefined,
+    isServing: isServing(context),
+    ...(state.isolation?.degree === ISOLATION.noFrames && { receivesNothing: true }),
+  });
 }
 
 /** Returns whether the heartbeat header that has just arrived comes from a newcomer that must not displace this node. */
@@ -71,8 +76,8 @@ export function yieldingNewcomer(
   return peer.isServing ? 'self' : null;
 }
 
-/** Returns whether the poll frames show a newcomer that serves as well as this node. */
-export function isServingBesideNewcomer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+/** Returns whether the poll frames show that both nodes serve, and only heartbeats can tell which should (rules O9, O12). */
+export function isServingBesideRival(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const peer = peerPresence(health, otherNodeNames(context.env)[0] ?? '');
-  return peer.isNewcomer && peer.isServing && isServing(context);
+  return (peer.isNewcomer || context.state.isolation !== undefined) && peer.isServing && isServing(context);
 }

@@ -52,6 +52,7 @@ export function localHealthFlags(env: NodeEnvironment, state: MembershipState): 
   if (state.strandedNets) flags.strandedNets = state.strandedNets;
   if (state.newcomer) flags.newcomerForS = Math.floor((state.now - state.newcomer.since) / 1000);
   if (state.missingRoutes) flags.missingRoutes = state.missingRoutes;
+  if (state.isolation?.degree) flags.isolation = state.isolation.degree;
   return flags;
 }
 

@@ -3,10 +3,10 @@
  *
  * The cluster state has one voter, the coordinator that wrote it, so commits, leases and grants work as in any cluster.
  * Only the choice of coordinator differs. While the nodes are in contact, the one with the newer cluster state leads. A
- * node that has lost its peer leads by itself if it has reached a ping target since. The first configured node uses even terms
+ * node that has lost its peer leads by itself, unless it may be the one that is cut off. The first configured node uses even terms
  * and the second odd terms, so two coordinators never share a term and no epoch is created twice.
  */
-import { isLaterClone, isAliveWithoutHeartbeats, reachesPingTarget, peerReachesNoTarget } from '../health/monitor.js';
+import { isLaterClone, isAliveWithoutHeartbeats, peerPresence } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { maxLeaseExpiryMs } from './lease-config.js';
@@ -15,8 +15,10 @@ import { compareVersions, type ClusterState } from './cluster-state.js';
 import { updateDurableRecord, isRecordOnDisk } from './durable.js';
 import { fenceRaceDelayMs } from './fence.js';
 import { initialClusterState } from './formation.js';
-import { isAwaitingReturningPeer, mayLeadWithoutTarget, peerOf, updateLastNode } from './last-node.js';
-import { mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
+import { isPeerCutOff, moreIsolatedNode } from './isolation.js';
+import { currentLeaseEnd } from './lease.js';
+import { isAwaitingReturningPeer, isListeningForPeer, mayBeCutOff, peerOf, updateLastNode } from './last-node.js';
+import { isServing, mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
 import { becomeFollower, followHigherTerm } from './role.js';
 import {
   randomBetween,
@@ -52,20 +54,48 @@ export function electCoordinatorWithoutQuorum(
       // would have the same effect.
       if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
-      // node steps down instead.
-      else if (now - state.alarms['dual']!.since >= env.cluster.timing.nodeTimeoutMs) becomeFollower(context);
+      // node steps down instead, unless that peer cannot serve the clients (rule O12).
+      else if (
+        now - Math.max(state.alarms['dual']!.since, state.isolation?.peerCutOffAt ?? NEVER) >=
+        env.cluster.timing.nodeTimeoutMs
+      )
+        becomeFollower(context);
     } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
     else clearAlarm(context, 'dual');
     return;
   }
   if (state.coordinator !== null || !isPeerOnline) clearAlarm(context, 'dual');
-  if (!mayJudgeSilence || !isRecordOnDisk(state) || otherCoordinator !== null || isLaterClone(health)) return;
-  if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
+  if (!mayJudgeSilence || !isRecordOnDisk(state) || isLaterClone(health)) return;
+  if (otherCoordinator !== null) {
+    if (shouldReplaceDeafPeer(context)) takeOverAsCoordinator(context);
+  } else if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health))
+    takeOverAsCoordinator(context);
 }
 
-/** Rule O9: keeps this node in office, in a term above the newcomer's. It must run before that node's messages are read. */
-export function outbidNewcomer(context: MembershipContext, node: string): void {
-  if (context.state.kind === 'solo' && mustOutbidNewcomer(context, node)) takeOverAsCoordinator(context);
+/** Rule O12: returns whether the coordinator hears neither the clients nor this node, which therefore has no lease. */
+function shouldReplaceDeafPeer(context: MembershipContextWithoutActions): boolean {
+  const { env, state, now } = context;
+  const isUnheard = now >= state.lease.end && now - peerOf(context)!.aliveAt >= env.cluster.timing.nodeTimeoutMs;
+  return isUnheard && state.isolation?.peerCutOffAt === now;
+}
+
+/** Rules O9 and O12: keeps this node in office, in a term above the peer's. It must run before the peer's messages are read. */
+export function outbidPeer(context: MembershipContext, node: string): void {
+  if (context.state.kind === 'solo' && mustOutbid(context, node)) takeOverAsCoordinator(context);
+}
+
+function mustOutbid(context: MembershipContextWithoutActions, node: string): boolean {
+  const { env, state, now } = context;
+  const peer = state.peers[node];
+  if (!peer?.standing || peer.standing.term <= state.record.term) return false;
+  if (state.isolation === undefined || !isServing(context) || currentLeaseEnd(context) === null)
+    return mustOutbidNewcomer(context, node);
+  const moreIsolated = moreIsolatedNode(context, node);
+  if (moreIsolated !== null) return moreIsolated === 'peer';
+  // A returning peer may have begun a term just before it heard this node.
+  const hasJustReturned = now - peer.aliveAt < env.cluster.timing.nodeTimeoutMs;
+  const servesNothing = Object.values(peer.standing.jobs).every(({ held }) => !held);
+  return (hasJustReturned && servesNothing) || mustOutbidNewcomer(context, node);
 }
 
 /** Returns whether a coordinator that does not hear its peer must give up. */
@@ -73,11 +103,6 @@ function shouldStepDownAlone(context: MembershipContextWithoutActions, health: H
   return (
     !isAwaitingReturningPeer(context, health) && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health))
   );
-}
-
-/** Returns whether this node may be the one that is isolated. With `now`, only a recent reply of a ping target counts. */
-function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthState, now?: Ms): boolean {
-  return reachesPingTarget(context.env, health, now) === false && !mayLeadWithoutTarget(context, health);
 }
 
 /**
@@ -120,21 +145,22 @@ function shouldLeadAlone(context: MembershipContextWithoutActions, health: Healt
   const { now } = context;
   return (
     now >= earliestTimeToLeadWithoutPeer(context) &&
-    !mayBeCutOff(context, health, now) &&
+    !mayBeCutOff(context, health) &&
+    !isListeningForPeer(context, health) &&
     !shouldYieldToPeer(context, health)
   );
 }
 
 /**
  * Returns whether this node should leave the lead to a peer whose poll frames arrive although its heartbeats are
- * blocked. Otherwise both would serve. A newcomer yields to a node that serves (rule O9). The current coordinator
- * continues if both nodes know which one that is, and otherwise the first configured node leads. This node does not
+ * blocked. Otherwise both would serve. A newcomer yields to a node that serves (rule O9), and with `onTargetLoss: keep`
+ * so does any node that serves nothing. The current coordinator continues if both nodes know which one that is, and otherwise the first configured node leads. This node does not
  * yield to a peer that cannot serve all of its packages.
  */
 function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { env, state, now } = context;
   const [name = ''] = otherNodeNames(env);
-  if (!isAliveWithoutHeartbeats(env, health, name, now) || peerReachesNoTarget(health, name)) return false;
+  if (!isAliveWithoutHeartbeats(env, health, name, now) || isPeerCutOff(context, health)) return false;
   const { packages, nodes } = env.cluster;
   const only = (first: string, second: string): boolean =>
     packages.some((it) => it.nodes.includes(first) && !it.nodes.includes(second));
@@ -145,6 +171,8 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   if (mine && !packages.some((it) => it.nodes.length > 1)) return false;
   const newcomer = yieldingNewcomer(context, health);
   if (newcomer !== null) return newcomer === 'self';
+  const isPeerServing = peerPresence(health, name).isServing;
+  if (state.isolation !== undefined && isPeerServing !== isServing(context)) return isPeerServing;
   const { election } = state;
   const peer = peerOf(context);
   // Leave the lead to the peer if the last heartbeat from its current daemon run said that it is coordinator. Both

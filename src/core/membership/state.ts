@@ -396,6 +396,18 @@ export interface MembershipState extends FailedRelayPaths {
   isLastNode?: true;
   /** The time since which this node has received poll frames, but no heartbeats, from a peer that returns (rules O1, O9). */
   peerReturningSince?: Ms;
+  /** Present while `onTargetLoss: keep` is in effect (rules O11 and O12). */
+  isolation?: {
+    /** A value of `ISOLATION`. */
+    degree: number;
+    /** The time since which a ping target has answered without a break, or null if none answers. */
+    targetSince: Ms | null;
+    hasReachedTargetAlone: boolean;
+    /** The last time at which the absent peer may have attracted this node's clients. */
+    contestedAt?: Ms;
+    /** The last time at which the peer's reports showed that it alone is cut off from the clients. */
+    peerCutOffAt?: Ms;
+  };
   /**
    * It is `on` while this node, as the sole voter, keeps its gate open without a lease (rule O2), and `ending` until the
    * kernel has confirmed an ordinary lease again (rule O4).

@@ -50,7 +50,7 @@ export function acceptClusterRequest(context: PlacementStageContext, id: number,
         ok: false,
         text: `${ignoredNode}. Fix that first, or stop batond on that node to keep it out of the cluster`,
       });
-    const why = membership.forceStartCluster(env, context.membership, now, dryRun, context.out);
+    const why = membership.forceStartCluster(env, context.membership, context.health, now, dryRun, context.out);
     if (why !== null) return reply(context, id, { ok: false, text: why });
     if (dryRun)
       return reply(context, id, {

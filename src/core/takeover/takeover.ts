@@ -295,6 +295,7 @@ function buildPeerAccess({ env, now, health, membership, out }: TakeoverStageCon
     nodeOf: (mac) => nodeOfMac(health, mac),
     mayShare: (pkg) => member.mayBeServedElsewhere(env, membership, pkg),
     mayShareAny: () => member.mayHaveSplitBrain(env, membership),
+    isolation: () => membership.isolation,
     isCloned: () => health.double !== null,
     mayServeUnleased: () => mayPeerServeUnleased({ env, state: membership, now }),
     heardAt: (node) => health.peers[node]?.heardAt ?? NEVER,

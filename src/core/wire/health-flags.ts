@@ -2,7 +2,8 @@
  * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
  * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
  * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Missing routes come
- * last, as a count and then a network index and a byte of flags for each. Later versions may add flags and append bytes.
+ * next, as a count and then a network index and a byte of flags for each. The degree of isolation is the last byte.
+ * Later versions may add flags and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
@@ -34,6 +35,17 @@ export interface MissingRoute {
 export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
 export type ReadinessTest = (typeof READINESS_TESTS)[number];
 
+/** How isolated a node with `onTargetLoss: keep` has been, in ascending order (rule O12). */
+export const ISOLATION = {
+  /** A ping target answers. */
+  none: 0,
+  /** No ping target answers, but one did while the node was without its peer. */
+  lostTarget: 1,
+  noTarget: 2,
+  /** The node has received nothing on its client networks since it lost its peer. */
+  noFrames: 3,
+} as const;
+
 export interface NodeHealthFlags {
   /**
    * Whether the node cannot write the cluster state to disk. It then cannot follow the coordinator's decisions, and
@@ -61,6 +73,8 @@ export interface NodeHealthFlags {
   newcomerForS?: number;
   /** Absent if no route is missing. */
   missingRoutes?: MissingRoute[];
+  /** A value of `ISOLATION`. It is absent instead of `none`. */
+  isolation?: number;
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -77,6 +91,7 @@ export function encodeHealthFlags({
   strandedNets = [],
   newcomerForS,
   missingRoutes = [],
+  isolation,
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
@@ -97,7 +112,8 @@ export function encodeHealthFlags({
     strandedNets.length,
     ...strandedNets,
     ...age,
-    ...(routes.length > 0 ? [missingRoutes.length, ...routes] : []),
+    ...(routes.length > 0 || isolation ? [missingRoutes.length, ...routes] : []),
+    ...(isolation ? [isolation] : []),
   ];
   if (rest.length > 1) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, ...rest) }];
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
@@ -111,7 +127,9 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
   const stranded = bytes?.[2] ?? 0;
   const routesAt = 3 + stranded + (flags & IS_NEWCOMER ? AGE_LENGTH : 0);
   const missingRoutes = bytes === undefined ? [] : decodeMissingRoutes(bytes.subarray(routesAt));
-  if (flags === 0 && tests === 0 && stranded === 0 && missingRoutes.length === 0) return NO_HEALTH_FLAGS;
+  const isolation = bytes?.[routesAt + 1 + 2 * (bytes[routesAt] ?? 0)] ?? 0;
+  if (flags === 0 && tests === 0 && stranded === 0 && missingRoutes.length === 0 && isolation === 0)
+    return NO_HEALTH_FLAGS;
   const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
   const hasAge = (flags & IS_NEWCOMER) !== 0 && bytes!.length >= 3 + stranded + AGE_LENGTH;
   return {
@@ -125,6 +143,7 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...(stranded > 0 && { strandedNets: [...bytes!.subarray(3, 3 + stranded)] }),
     ...(hasAge && { newcomerForS: numberAt(bytes!, 3 + stranded, AGE_LENGTH) }),
     ...(missingRoutes.length > 0 && { missingRoutes }),
+    ...(isolation > 0 && { isolation }),
   };
 }
 

@@ -49,6 +49,8 @@ export interface NodePresence {
   isNewcomer: boolean;
   /** Whether the node is the coordinator, and has started a package. */
   isServing: boolean;
+  /** Set if the node may be deaf (rule O12). Its heartbeats then stop once its neighbor entry for the peer expires. */
+  receivesNothing?: true;
 }
 
 export interface PollFrame {
@@ -66,7 +68,7 @@ export interface PollFrame {
   poller: boolean;
   /** Set if the sender understands link probes. A daemon before version 0.4.0 would report them as foreign frames. */
   takesProbes?: true;
-  /** Absent if neither fact holds, and in frames of versions before 0.5.0. */
+  /** Absent if none of its facts holds, and in frames of versions before 0.5.0. */
   presence?: NodePresence;
   node: string;
   nic: string;

@@ -58,6 +58,7 @@ export function generateConfig(random: Random, nodes: readonly string[], wiring:
     nets,
     nodes: Object.fromEntries(nodes.map((name, n) => [name, nodeEntry(n + 1, wiring.nets, families, hasLine)])),
     ...(quorum !== null && { quorum: quorum.written }),
+    ...(quorum?.written === 'none' && drawTargetLoss(random)),
     ...(fence !== 'gate' && { fence }),
     ...fencing.written,
     packages,
@@ -197,4 +198,9 @@ function generateLaterConfig(random: Random, nets: Written, nodes: number): Writ
     Object.entries(nets).map(([name, net]) => [name, { ...(net as Written), announceEvery: '20s' }]),
   );
   return { nets: later, ...(chance(random, 0.4) && { timing: generateTiming(random.stream('timing'), nodes) }) };
+}
+
+/** Gives half of the pairs without a quorum the setting that `baton init` writes. */
+export function drawTargetLoss(random: Random): Written {
+  return chance(random.stream('target loss'), 0.5) ? { onTargetLoss: 'keep' } : {};
 }

@@ -51,6 +51,11 @@ const PAIR = addNodeToPackages(
 );
 const WITH_TIE_BREAKER = setTieBreakerInConfig(PAIR, '10.77.0.9');
 
+test('the pair serves while its router is away, and the file states the price', () => {
+  expect(parseCluster(PAIR)).toMatchObject({ quorum: 'none', onTargetLoss: 'keep' });
+  expect(PAIR).toMatch(/^onTargetLoss: keep # .*cut off keeps answering/m);
+});
+
 test('the file stays recognizable through later joins, and a joining virtual machine lengthens nodeTimeout', () => {
   const files = [SINGLE, `${SINGLE}# note\n`, PAIR, WITH_TIE_BREAKER];
   expect(files.map(isCreatedByInit)).toEqual([true, true, true, true]);

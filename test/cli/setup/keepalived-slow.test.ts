@@ -420,3 +420,12 @@ test.each([
 ])('the import rejects the keepalived configuration %j with an explanation', (conf, text) => {
   expect(() => imported(conf)).toThrow(text);
 });
+
+test.each([
+  ['a new pair', BASE, 'keep'],
+  ['a pair that has chosen its quorum', `${BASE}quorum: none`, undefined],
+  ['a pair that has chosen to surrender', `${BASE}onTargetLoss: surrender`, undefined],
+  ['a pair with a routed network', BASE.replace('heartbeat: private', 'heartbeat: private, routed: true'), undefined],
+])('the import into %s sets onTargetLoss accordingly', (_, base, expected) => {
+  expect(parseCluster(imported(instance(), { base }).text).onTargetLoss).toBe(expected);
+});

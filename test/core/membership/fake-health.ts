@@ -53,6 +53,10 @@ export function hasTargetRepliedSince(state: FakeHealth, since: Ms): boolean {
   return (state.targetRepliedAt ?? -Infinity) > since;
 }
 
+export function clientLinkSince(): number {
+  return -Infinity;
+}
+
 export function hasLinkTowardTargets(): boolean {
   return true;
 }

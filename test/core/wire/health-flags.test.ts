@@ -27,7 +27,13 @@ it('missing routes follow the stranded networks, where earlier versions ignore t
   ];
   const flags = { ...NO_HEALTH_FLAGS, missingRoutes };
   expect(encodeHealthFlags(flags)[0]!.bytes).toEqual(Uint8Array.of(0, 0, 0, 2, 1, 2, 0, 1));
-  for (const each of [flags, { ...flags, strandedNets: [3] }, { ...flags, newcomerForS: 7 }])
+  for (const each of [
+    flags,
+    { ...flags, strandedNets: [3] },
+    { ...flags, newcomerForS: 7 },
+    { ...flags, isolation: 3 },
+    { ...NO_HEALTH_FLAGS, isolation: 1 },
+  ])
     expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each);
 });
 

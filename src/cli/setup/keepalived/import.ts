@@ -4,7 +4,8 @@
  */
 import type { Cluster } from '../../../config/cluster.js';
 import { ConfigEditor } from '../../../config/editor.js';
-import { stripCommentedConfigSamples, type ConfigDraft } from '../draft.js';
+import { movesAddressesBeyondLan } from '../../../config/rules/warnings.js';
+import { keepServingWithoutTarget, stripCommentedConfigSamples, type ConfigDraft } from '../draft.js';
 import { thisHost, type ImportHost } from './host.js';
 import type { ImportedMail } from './mail.js';
 import { inPreferredOrder, mergeViews } from './merge.js';
@@ -44,6 +45,8 @@ export function importKeepalived(
     editor.set(['quorum'], 'none', {
       comment: 'as with keepalived, both nodes may serve if they lose contact (split brain)',
     });
+  if (needsQuorum && editor.scalar(['onTargetLoss']) === undefined && !movesAddressesBeyondLan(cluster))
+    keepServingWithoutTarget(editor);
   const names = new Set(cluster.packages.map(({ name }) => name));
   const allViews = translated.flatMap(({ views }) => views);
   const nodeTimeoutMs = translateTiming(

@@ -13,6 +13,8 @@ import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress }
 import { packageEpochIfAllowedToServe } from '../serving-permission.js';
 import { activeNicForNet, netsOfNic } from '../own-nets.js';
 import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announce.js';
+import { sendConflictProbe } from './conflict-probe.js';
+import { isWithinProbeRate } from './peer-probe.js';
 import type { AddressConflict } from './state.js';
 
 /** The minimum interval between defenses of an address (DEFEND_INTERVAL in RFC 5227 section 1.1). */
@@ -31,6 +33,8 @@ const LOOP_ECHO_MS: Ms = 2000;
 const REPEAT_MIN: Ms = 1000;
 /** Deadlines are rounded up to a multiple of this, so that one evaluation serves the conflicts of many addresses. */
 const DEADLINE_STEP_MS: Ms = 100;
+/** The time that another host gets to answer a probe. */
+const PROBE_ANSWER_MS: Ms = 100;
 
 /**
  * Checks whether an address claim received on the NIC conflicts with an address that this node serves, and defends the
@@ -148,14 +152,37 @@ export function reannounceAfterSplitBrain(context: TakeoverContext): void {
   const running = env.cluster.packages.filter(({ name }) => env.jobs[name]?.state === 'running');
   const shared = running.filter((pkg) => peers.mayShare(pkg));
   state.floating.shared = shared.map(({ name }) => name);
+  const mustReclaim = advanceReclaim(context);
   for (const pkg of running) {
-    if (shared.includes(pkg) || !before.includes(pkg.name)) continue;
+    if (shared.includes(pkg) ? !mustReclaim : !before.includes(pkg.name)) continue;
     for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, pkg.name)) {
       const nic = activeNicForNet(context, net);
       if (nic !== null)
         startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'rival' });
     }
   }
+}
+
+/**
+ * Rule O11: returns whether a node that has served through an isolation must now announce its addresses, because its peer
+ * may have taken the clients and then failed. It first listens for the peer, and then probes, so that it yields instead
+ * if the peer's kernel still answers (rule O7).
+ */
+function advanceReclaim(context: TakeoverContext): boolean {
+  const { env, now, peers } = context;
+  const { floating } = context.state;
+  const contestedAt = peers.isolation?.()?.contestedAt;
+  if (contestedAt === undefined || now < contestedAt + env.cluster.timing.nodeTimeoutMs / 2) return false;
+  if (floating.reclaim?.contestedAt !== contestedAt) {
+    floating.reclaim = { contestedAt, announceAt: now + PROBE_ANSWER_MS };
+    for (const name of floating.shared) {
+      const [first] = floatingAddressesOfPackage(env.cluster, name);
+      if (first !== undefined && isWithinProbeRate(context, first.net)) sendConflictProbe(context, first);
+    }
+  }
+  if (now < (floating.reclaim.announceAt ?? Infinity)) return false;
+  floating.reclaim.announceAt = null;
+  return true;
 }
 
 function deadlineOf({ lastAt, lastWordDue }: AddressConflict): Ms {

@@ -32,7 +32,7 @@ export function probeForConflicts(context: TakeoverContext): void {
       delete seeking[net];
       continue;
     }
-    if (known !== undefined) sendProbe(context, net, nextAddressToProbe(context, running, known.next));
+    if (known !== undefined) sendConflictProbe(context, nextAddressToProbe(context, running, known.next));
     seeking[net] = { dueAt: now + pauseMs(context, net, running.length), next: (known?.next ?? -1) + 1 };
   }
 }
@@ -53,7 +53,7 @@ function nextAddressToProbe({ state }: TakeoverContext, running: FloatingAddress
   return list[Math.floor(next / 2) % list.length]!;
 }
 
-function sendProbe(context: TakeoverContext, net: string, { prefix }: FloatingAddress): void {
+export function sendConflictProbe(context: TakeoverContext, { net, prefix }: FloatingAddress): void {
   const nic = activeNicForNet(context, net);
   const observed = nic === null ? undefined : context.env.host[nic];
   if (nic === null || !observed?.carrier) return;

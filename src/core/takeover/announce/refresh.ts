@@ -6,6 +6,7 @@ import { isRoutedNet } from '../../routed.js';
 import type { Ms } from '../../input.js';
 import { NEVER } from '../../health/state.js';
 import type { ReachabilityState } from '../../reachability/state.js';
+import { ISOLATION } from '../../wire/health-flags.js';
 import type { TakeoverContext } from '../context.js';
 import { type FloatingAddress, floatingAddressesOfPackageOnNet, floatingNets } from '../floating-address.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
@@ -40,7 +41,8 @@ export function refreshAnnouncements(context: TakeoverContext): void {
     }
     const floating = running[known.next % running.length];
     const nic = activeNicForNet(context, net);
-    if (floating && nic !== null)
+    // Rule O11: a node that may be deaf must not attract the clients of its peer.
+    if (floating && nic !== null && context.peers.isolation?.()?.degree !== ISOLATION.noFrames)
       announceOnce(state.announcer, now, { net, nic, address: floating.prefix.address, cause: 'refresh' });
     refresh[net] = {
       dueAt: Math.max(known.dueAt + pauseMs, now + pauseMs / 2),

@@ -147,6 +147,8 @@ export interface FloatingAddressesState {
   conflictsDueAt?: Ms;
   /** The packages that run on this node and that another node may have been serving at the same time (split brain). */
   shared: string[];
+  /** The latest end of an isolation that has been handled, and when its announcements are due (rule O11). */
+  reclaim?: { contestedAt: Ms; announceAt: Ms | null };
   /** The MAC addresses that each node has reported for its NICs. */
   macs: Record<string, string[]>;
   /** The MAC addresses of this host's other interfaces, as `host-observed` last reported them. */

@@ -2,6 +2,7 @@
  * Rule O7: ends a split brain in which the peer's daemon hung while both nodes served alone. That node's gate stays
  * open, so only this node can give way. It resumes when its probes go unanswered.
  */
+import { ISOLATION } from '../../wire/health-flags.js';
 import { nodeOfMac } from '../announce/address-conflict.js';
 import { cancelAnnouncements } from '../announce/announce.js';
 import type { AddressClaim } from '../claim.js';
@@ -19,6 +20,9 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
   // This node serves without a lease only while it hears nothing from the peer's daemon, which would also announce.
   if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased())
     return false;
+  // Rule O11: the peer may merely be returning from an isolation, so a node that has reached a target stays.
+  const hasReachedTarget = (peers.isolation?.()?.degree ?? ISOLATION.noTarget) < ISOLATION.noTarget;
+  if (hasReachedTarget && state.floating.reclaim?.announceAt == null) return false;
   if (!firstClaims || !floating || env.jobs[floating.package]!.state !== 'running') return false;
   // A standby NIC also receives this node's own replies.
   if (nic !== activeNicForNet(context, floating.net)) return false;

@@ -2,6 +2,7 @@
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/input.js';
 import type { FaultInjectionStrategy } from './fixture.js';
+import { drawTargetLoss } from '../cluster-file.js';
 import { faultAt, type Injection } from '../injection.js';
 import { HEURISTICS_FENCE_AGENT } from '../cluster-file.js';
 import { chance, pick, shuffled } from '../sampling.js';
@@ -294,7 +295,7 @@ function heartbeatsFirewalled(random: Random): GeneratedClusterAndSchedule {
     nodes: 2,
     target: true,
     packages,
-    file: { quorum: 'none' },
+    file: { quorum: 'none', ...drawTargetLoss(random) },
   });
   const closed = pick(random, [['first', 'second'], ['first', 'second'], ['first'], ['second']]);
   const secondLeads = chance(random, 0.5);

@@ -12,6 +12,7 @@ import {
   type FaultInjectionStrategy,
   type GeneratedClusterAndSchedule,
 } from './fixture.js';
+import { drawTargetLoss } from '../cluster-file.js';
 import { movePackageAt } from './partitions.js';
 
 /** The time by which alpha serves without a lease, if beta has been away since the first injection. */
@@ -54,7 +55,11 @@ function peerReturnsToSoleVoter(random: Random): GeneratedClusterAndSchedule {
 function peerReturnsToLastNode(random: Random): GeneratedClusterAndSchedule {
   const mac = chance(random, 0.3) ? { mac: '02:00:5e:00:01:10' } : {};
   const packages = { web: { addresses: [{ address: pick(random, ['10.77.0.100', 'fd77::100']), ...mac }] } };
-  const drawn = buildClusterFromSpec('last-node', { nodes: 2, packages, file: { quorum: 'none' } });
+  const drawn = buildClusterFromSpec('last-node', {
+    nodes: 2,
+    packages,
+    file: { quorum: 'none', ...drawTargetLoss(random) },
+  });
   const backAt = ALONE_BY_MS + Math.round(random.between(-200, 600));
   const forMs = pick(random, [Math.round(random.between(100, 2500)), FAULT_DURATION_UNTIL_RECOVERY_MS]);
   const injections = [
