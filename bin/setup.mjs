@@ -113,6 +113,7 @@ const TO_RELEASE = {
   'redis-server': 'redis-server',
   'fail2ban-server': 'fail2ban',
   nmap: 'nmap',
+  openvpn: 'openvpn',
   wrk: 'wrk',
   podman: 'podman',
   runc: 'runc',

@@ -8,15 +8,12 @@ import type { Packet } from './wire.js';
 
 const READ_EVERY_MS: Ms = 1000;
 const PROGRESS_MS: Ms = 2000;
-const WAITING_MS: Ms = 10_000;
 
 type Watch = Extract<ProbeAction, { kind: 'watch-clients' }>;
 
 interface CountedPort extends Pick<PortReading, 'attempts' | 'replies' | 'answered'> {
   port: ServicePort;
   answeredAt: Ms;
-  /** Maps each source to its latest attempt and the one before, since the port last answered anybody. */
-  waiting: Map<string, { at: Ms; before: Ms }>;
   /** The listener in the previous reading. It is undefined until the first reading after an action. */
   wasListening?: boolean | null;
 }
@@ -48,7 +45,7 @@ export class SimulatedClientCounter {
     const before = this.#ports;
     this.#ports = new Map();
     for (const port of ports) {
-      const fresh = { port, attempts: 0, replies: 0, answered: 0, answeredAt: -Infinity, waiting: new Map() };
+      const fresh = { port, attempts: 0, replies: 0, answered: 0, answeredAt: -Infinity };
       const counted: CountedPort = before.get(keyOf(port)) ?? fresh;
       delete counted.wasListening;
       this.#ports.set(keyOf(port), counted);
@@ -80,14 +77,10 @@ export class SimulatedClientCounter {
     }
     const { now } = sim.clock;
     if (segment.isFromServer) counted.replies++;
-    else if (segment.flag === 'syn') {
-      counted.attempts++;
-      counted.waiting.set(client, { at: now, before: counted.waiting.get(client)?.at ?? -Infinity });
-    }
+    else if (segment.flag === 'syn') counted.attempts++;
     if (check.protocol === 'udp' ? segment.isFromServer : segment.flag === 'data') {
       counted.answered++;
       counted.answeredAt = now;
-      counted.waiting.clear();
     }
   };
 
@@ -108,8 +101,7 @@ export class SimulatedClientCounter {
       const isListening = this.#isListening(port);
       if (attempts + replies + answered === 0 && isListening === counted.wasListening) continue;
       const hasProgress = port.protocol === 'tcp' && now - counted.answeredAt < PROGRESS_MS;
-      const waitingClients = [...counted.waiting.values()].filter(({ before }) => now - before < WAITING_MS).length;
-      ports.push({ ...port, attempts, replies, answered, hasProgress, waitingClients, isListening });
+      ports.push({ ...port, attempts, replies, answered, hasProgress, isListening });
       Object.assign(counted, { attempts: 0, replies: 0, answered: 0, wasListening: isListening });
     }
     const isCounting = this.#host.gate.isInstalled;

@@ -486,8 +486,8 @@ packages:
     # resetConnections: Whether baton resets the TCP connections that a failover or move has broken, so that their
     #   clients reconnect at once instead of waiting for a timeout. Default: `true`.
     resetConnections: true
-    # ports: The ports that clients use on the virtual IPs, such as `443` or `53/udp`. The package is unreachable if the
-    #   clients of one of them get no answer. Default: the ports of its checks, once they have answered a client.
+    # ports: The ports that clients use on the virtual IPs, such as `443` or `53/udp`. baton raises a critical alarm
+    #   if one of them fails. Default: the ports of its checks, once they have answered a client.
     ports: [80, 443]
     # reachability: The probes that test the package from the clients' side, or `false` to turn them off. See
     #   docs/configuring/reachability.md. Default: on.
@@ -495,7 +495,7 @@ packages:
       # ping: Whether the active node pings the network's targets from each virtual IP. Default: `true`.
       ping: true
       # failover: Whether an unreachable package moves to another node. Default: `true`, unless the package, or one
-      #   that moves with it, has programs or storage.
+      #   that moves with it, has programs or storage, or the address still answers clients on another port.
       failover: true
       # checks: The checks that the standby nodes run against the address that clients use. Default: the first local
       #   `http` check and the first local `dns` check, with the virtual IP as their host.

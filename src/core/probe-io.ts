@@ -20,8 +20,6 @@ export interface PortReading extends ServicePort {
   answered: number;
   /** Whether a TCP client has completed a handshake or acknowledged new data in the last two seconds. */
   hasProgress: boolean;
-  /** The number of addresses that have tried repeatedly in the last ten seconds, while the port answered nobody. */
-  waitingClients: number;
   /**
    * Whether a socket is bound to the port on this address or on all addresses, or null if that is unknown. A port that
    * DNAT or IPVS serves needs no socket.

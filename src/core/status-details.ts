@@ -44,7 +44,7 @@ export interface ReachabilityEvidence {
   /**
    * - `reachable`: clients are answered or a probe succeeds, and nothing shows that clients fail.
    * - `unverified`: nothing gives any evidence, for example because the network filters all probes.
-   * - `doubtful`: a probe or a few clients fail, which does not prove that the service does.
+   * - `doubtful`: a probe or some clients fail, which does not prove that the service does.
    * - `partial`: some of the virtual IPs or ports are unreachable, and others are reachable.
    * - `unreachable`: clients fail, nothing answers on the address, or a configured check fails. This outlasts a move,
    *   until there is new evidence.

@@ -64,8 +64,8 @@ export const REACHABILITY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reachability/port-verdict.ts',
-        find: 'WAITING_CLIENTS_TO_FAIL = 3',
-        replace: 'WAITING_CLIENTS_TO_FAIL = 1',
+        find: 'if (isConfirmed) return',
+        replace: 'if (true) return',
       },
     ],
     caughtBy: ['S24', 'S10'],

@@ -182,7 +182,7 @@ export class ClientWatcher {
     const traffic = counted !== undefined && this.#addresses.has(port.address) ? counted : NO_TRAFFIC;
     const listener = isListening(this.#listeners, port);
     if (traffic === NO_TRAFFIC && listener === reportedListener) return null;
-    const { attempts, replies, activeAt, waitingClients } = traffic;
+    const { attempts, replies, activeAt } = traffic;
     // Any segment makes a port active before it is watched.
     const hasProgress = port.protocol === 'tcp' && activeAt !== null && activeAt > (countedSince ?? Infinity);
     const answered = port.protocol === 'tcp' ? handshakesOf(traffic, hasProgress) : Math.min(attempts, replies);
@@ -190,7 +190,7 @@ export class ClientWatcher {
     if (until !== null && reportedListener === undefined && !isServed) return null;
     if (attempts + replies + answered === 0 && !hasProgress && listener === reportedListener) return null;
     watched.reportedListener = listener;
-    return { ...port, attempts, replies, answered, hasProgress, waitingClients, isListening: listener };
+    return { ...port, attempts, replies, answered, hasProgress, isListening: listener };
   }
 
   #discover(unwatched: readonly ServicePort[]): void {

@@ -11,7 +11,6 @@
  *   flows, acks               connections and their acknowledgment numbers. A second number is progress.
  *   active                    ports with progress or UDP replies, whose segments need no further inspection, and
  *                             unwatched ports that are in use
- *   waiting                   the clients of ports that are not active
  *   probed                    the watched ports that another node of the cluster has tried
  *   recent                    the IP versions that have anything to read
  *
@@ -65,14 +64,13 @@ export const TIMEOUT_MS = {
   flows: 2000,
   acks: 3000,
   active: 2000,
-  waiting: 5000,
   probed: 2000,
   recent: 4000,
 } as const satisfies Record<string, Ms>;
 type DynamicSet = keyof typeof TIMEOUT_MS;
 
 /** The number of elements that one rule may add in a second. */
-const PER_SECOND = { offered: 200, flows: 1000, waiting: 50, unwatched: 50 };
+const PER_SECOND = { offered: 200, flows: 1000, unwatched: 50 };
 /** No set comes near this size. With a smaller one, the kernel would allocate all hash buckets and scan them every second. */
 const ELEMENTS_MAX = 65_536;
 
@@ -146,7 +144,6 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
 
   const asked = keyOf([ip.destination, 'protocol', destinationPort]);
   const replying = keyOf([ip.source, 'protocol', sourcePort]);
-  const client = keyOf([ip.destination, 'protocol', destinationPort, ip.source]);
   const flowFields = [ip.source, ip.destination, sourcePort, destinationPort];
   const flow = keyOf(flowFields);
   const ack = numberedKeyOf('acknowledgment', flowFields);
@@ -186,12 +183,7 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
     attempt: [
       ...ofFamily([...lacks('watched', asked), ...back]),
       ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source, add('probed', asked)),
-      ...ofFamily(
-        [...add('attempts', asked), ...markRecent],
-        [...has('active', asked), ...back],
-        [...has('waiting', client), ...add('waiting', client), ...back],
-        [...limitTo(PER_SECOND.waiting), ...add('waiting', client)],
-      ),
+      ...ofFamily([...add('attempts', asked), ...markRecent]),
     ],
     reply: [
       ...skipUnlessOutside(NFT_META_KEY.outNic, ip.destination),
@@ -221,7 +213,6 @@ function setsOfFamily(ip: IpFamily): NftSet[] {
     ...['offered', 'completed'].map((name) => setOf(name, [TYPE.mark, TYPE.port, TYPE.port])),
     setOf('flows', flow),
     setOf('acks', [TYPE.mark, ...flow]),
-    setOf('waiting', [...port, address]),
   ];
   return [
     setOf('watched', port),

@@ -10,21 +10,19 @@ import { encodeNftBatch } from '../netlink/batch.js';
 import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake-timer.js';
-import { portKeyBytes, type PortKey } from './port-key.js';
+import type { PortKey } from './port-key.js';
 import { clientsName, COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';
 
 const NFPROTO_IPV4 = 2;
 const TRIAL_TABLE: NftTable = { family: 'inet', name: 'baton_trial' };
-/** Two attempts of a client are separate if they are at least this far apart. */
+/** Two updates of an element are separate if they are at least this far apart. */
 const REPEAT_MS: Ms = 500;
-const WAITING_WINDOW_MS: Ms = 10_000;
 /** After a reading without traffic, the kernel is not asked for this long, which halves the cost of an idle node. */
 const QUIET_MS: Ms = 1500;
 
 export interface PortTraffic extends Record<Counter, number> {
   /** The time at which the port was last put into `active`, or null if it is not there. */
   activeAt: Ms | null;
-  waitingClients: number;
 }
 
 export const NO_TRAFFIC: Readonly<PortTraffic> = {
@@ -33,7 +31,6 @@ export const NO_TRAFFIC: Readonly<PortTraffic> = {
   sampled: 0,
   answered: 0,
   activeAt: null,
-  waitingClients: 0,
 };
 
 /** A set element. Its last update was between `earliest` and `latest`, which differ by the duration of the dump. */
@@ -48,8 +45,6 @@ export class TrafficReader {
   readonly #session = new NftablesSession('baton-clients');
   /** The last reading of each counter, by its name and key. */
   readonly #counters = new Map<string, Element>();
-  /** The first and the last known attempt of each client of the ports that answer nobody. */
-  readonly #waiting = new Map<PortKey, Map<string, { firstAt: Ms; lastAt: Ms }>>();
   #quietUntil: Ms = 0;
 
   /** Makes the kernel load the module nft_limit, for which the gate's thread must not wait. Rejects if that fails. */
@@ -62,7 +57,6 @@ export class TrafficReader {
   /** Forgets the previous readings, because the sets are new. */
   reset(): void {
     this.#counters.clear();
-    this.#waiting.clear();
   }
 
   /** Makes at most one request while there is no traffic. Throws `NetlinkError`. */
@@ -75,13 +69,6 @@ export class TrafficReader {
     for (const { key } of families) await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
     for (const [name, { latest }] of this.#counters)
       if (latest + TIMEOUT_MS.attempts < startedAt) this.#counters.delete(name);
-    for (const [port, clients] of this.#waiting) {
-      for (const [client, { lastAt }] of clients) if (lastAt + WAITING_WINDOW_MS < startedAt) clients.delete(client);
-      const current = traffic.get(port);
-      if (clients.size === 0 || (current && current.activeAt !== null)) this.#waiting.delete(port);
-      else if (current)
-        current.waitingClients = [...clients.values()].filter((it) => it.lastAt - it.firstAt >= REPEAT_MS).length;
-    }
     return traffic;
   }
 
@@ -99,13 +86,6 @@ export class TrafficReader {
         if (increment > 0) trafficOf(element.key)[counter] += increment;
       }
     for (const { key, earliest } of await this.#dump('active', ip)) trafficOf(key).activeAt = earliest;
-    if (![...traffic.values()].some(({ attempts, activeAt }) => attempts > 0 && activeAt === null)) return;
-    for (const { key, earliest, latest } of await this.#dump('waiting', ip)) {
-      const port = key.slice(0, 2 * portKeyBytes(ip));
-      const clients = this.#waiting.get(port) ?? new Map<string, { firstAt: Ms; lastAt: Ms }>();
-      clients.set(key, { firstAt: clients.get(key)?.firstAt ?? latest, lastAt: earliest });
-      this.#waiting.set(port, clients);
-    }
   }
 
   #incrementOf(counter: Counter, element: Element): number {
@@ -119,7 +99,7 @@ export class TrafficReader {
     return isNew ? element.packets : element.packets - before.packets;
   }
 
-  async #dump(set: Counter | 'active' | 'waiting' | 'probed', ip: IpFamily): Promise<Element[]> {
+  async #dump(set: Counter | 'active' | 'probed', ip: IpFamily): Promise<Element[]> {
     const startedAt = monotonicMs();
     const elements = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip));
     const endedAt = monotonicMs();

@@ -120,6 +120,8 @@ export interface PackageOverride {
   failedIn?: string;
   /** The package's recent failovers. It is absent if the package has not failed over within its `movesWindow`. */
   failovers?: RecentFailoverSeries | undefined;
+  /** The same for the moves of an unreachable package. They are counted apart, so that they delay no other failover. */
+  probeFailovers?: RecentFailoverSeries | undefined;
   /**
    * How often an operator has cleared the package's failures. When the number changes, a node on which the package had
    * failed accepts it again.

@@ -28,10 +28,11 @@ export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoi
   const { document, memory, now } = snapshot;
   const { name } = pkg;
   const avoided: Avoidance[] = pkg.nodes.flatMap((node) => bansOf(snapshot, name, node));
-  // Failures of a service and of a node have separate back-offs, of which at most one is running.
+  // Each of these causes has its own back-off.
   const wait =
     failoverWait(snapshot, document.orders, pkg, 'program-failed') ??
-    failoverWait(snapshot, document.orders, pkg, 'node-lost');
+    failoverWait(snapshot, document.orders, pkg, 'node-lost') ??
+    failoverWait(snapshot, document.orders, pkg, 'probe-failed');
   if (wait !== null)
     avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
   if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });

@@ -29,6 +29,11 @@ const STABLE_MS: Ms = 60_000;
  */
 const ALARM_AFTER_MS: Ms = 1000;
 
+const SERIES = ['failovers', 'probeFailovers'] as const;
+type Series = (typeof SERIES)[number];
+
+const seriesOf = (cause: PlacementCause): Series => (cause === 'probe-failed' ? 'probeFailovers' : 'failovers');
+
 /**
  * Returns whether a move for this cause counts as a failover. A package whose health check tests for the service's
  * leader follows that leader without any limit.
@@ -58,12 +63,29 @@ function recentFailovers(
   { memory, now }: ClusterSnapshot,
   orders: OperatorOverrides,
   { name, movesWindowMs }: Package,
+  series: Series,
 ): (RecentFailoverSeries & { agoMs: Ms }) | null {
-  const failovers = orders.packages[name]?.failovers;
+  const failovers = orders.packages[name]?.[series];
   if (failovers === undefined) return null;
-  const noted = memory.failovers?.[name];
+  const noted = memory[series]?.[name];
   const agoMs = noted?.count === failovers.count ? now - noted.at : 0;
   return agoMs < movesWindowMs ? { ...failovers, agoMs } : null;
+}
+
+/** Sums the series that count toward `stopAfterMoves`. Other failovers limit the moves of an unreachable package too. */
+function failoversTowardLimit(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  candidate: Package,
+  cause: PlacementCause,
+): { count: number; agoMs: Ms } {
+  const recent = SERIES.filter((series) => series === 'failovers' || series === seriesOf(cause)).flatMap(
+    (series) => recentFailovers(snapshot, orders, candidate, series) ?? [],
+  );
+  return {
+    count: recent.reduce((sum, { count }) => sum + count, 0),
+    agoMs: Math.max(0, ...recent.map(({ agoMs }) => agoMs)),
+  };
 }
 
 /** Returns why `stopAfterMoves` forbids a failover for this cause, or null if it does not. */
@@ -74,7 +96,7 @@ export function whyMoveLimitForbidsFailover(
   cause: PlacementCause,
 ): Reason | null {
   const { stopAfterMoves = Infinity } = candidate;
-  const count = recentFailovers(snapshot, orders, candidate)?.count ?? 0;
+  const { count } = failoversTowardLimit(snapshot, orders, candidate, cause);
   if (count < stopAfterMoves || !isFailover(candidate, cause)) return null;
   return { code: 'failover-limit', limit: stopAfterMoves };
 }
@@ -86,12 +108,14 @@ export function failoverWait(
   candidate: Package,
   cause: PlacementCause,
 ): { cause: 'failover-delayed' | 'failover-limit'; leftMs: Ms; times: number } | null {
-  const recent = recentFailovers(snapshot, orders, candidate);
-  if (recent === null) return null;
-  const isStopped = whyMoveLimitForbidsFailover(snapshot, orders, candidate, cause) !== null;
-  const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
-  const leftMs = Math.min(isStopped ? Infinity : backOffMs, candidate.movesWindowMs) - recent.agoMs;
-  return leftMs > 0 ? { cause: isStopped ? 'failover-limit' : 'failover-delayed', leftMs, times: recent.count } : null;
+  if (whyMoveLimitForbidsFailover(snapshot, orders, candidate, cause) !== null) {
+    const { count, agoMs } = failoversTowardLimit(snapshot, orders, candidate, cause);
+    return { cause: 'failover-limit', leftMs: candidate.movesWindowMs - agoMs, times: count };
+  }
+  const recent = recentFailovers(snapshot, orders, candidate, seriesOf(cause));
+  if (recent === null || dampedKind(candidate, cause) !== recent.kind) return null;
+  const leftMs = Math.min(recent.backOffMs, candidate.movesWindowMs) - recent.agoMs;
+  return leftMs > 0 ? { cause: 'failover-delayed', leftMs, times: recent.count } : null;
 }
 
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
@@ -127,12 +151,15 @@ export function withUpdatedFailoverCounts(
   for (const candidate of snapshot.packages) {
     const { name } = candidate;
     const cause = change[name]?.state === 'run' ? verdicts[name]!.cause : null;
-    const recent = cause === 'operator' ? null : recentFailovers(snapshot, orders, candidate);
     const isAttempt = cause === 'program-failed' || change[name]?.node !== snapshot.document.placements[name]?.node;
-    const counted = cause !== null && isAttempt ? nextFailovers(candidate, cause, recent) : null;
-    if (counted !== null) orders = withPackageOverride(orders, name, { failovers: counted });
-    else if (recent !== null) snapshot.wakeAt(snapshot.now + Math.max(1, candidate.movesWindowMs - recent.agoMs));
-    else if (orders.packages[name]?.failovers) orders = withPackageOverride(orders, name, { failovers: undefined });
+    for (const series of SERIES) {
+      const recent = cause === 'operator' ? null : recentFailovers(snapshot, orders, candidate, series);
+      const isCounted = cause !== null && isAttempt && seriesOf(cause) === series;
+      const counted = isCounted ? nextFailovers(candidate, cause, recent) : null;
+      if (counted !== null) orders = withPackageOverride(orders, name, { [series]: counted });
+      else if (recent !== null) snapshot.wakeAt(snapshot.now + Math.max(1, candidate.movesWindowMs - recent.agoMs));
+      else if (orders.packages[name]?.[series]) orders = withPackageOverride(orders, name, { [series]: undefined });
+    }
   }
   return orders;
 }
@@ -160,15 +187,17 @@ export function trackFailoverCounts(
   { state, now }: PlacementStageContext,
   orders: OperatorOverrides['packages'],
 ): void {
-  for (const [name, { failovers, resets = 0 }] of Object.entries(orders)) {
-    const count = failovers?.count ?? 0;
-    const noted = state.failovers?.[name] ?? { count: 0, resets: 0 };
-    if (count === noted.count && resets === noted.resets) continue;
-    (state.failovers ??= {})[name] = { count, resets, at: now };
-    if (resets === noted.resets) continue;
-    delete state.moves[name];
-    retainEntries(state.failed, (place) => !place.startsWith(`${name}@`));
-  }
+  for (const [name, order] of Object.entries(orders))
+    for (const series of SERIES) {
+      const { resets = 0 } = order;
+      const count = order[series]?.count ?? 0;
+      const noted = state[series]?.[name] ?? { count: 0, resets: 0 };
+      if (count === noted.count && resets === noted.resets) continue;
+      (state[series] ??= {})[name] = { count, resets, at: now };
+      if (resets === noted.resets) continue;
+      delete state.moves[name];
+      retainEntries(state.failed, (place) => !place.startsWith(`${name}@`));
+    }
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Reason } from '../reason.js';
 import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
 import { findBlocker } from './eligibility.js';
 import * as group from './group.js';
-import { priorityLead, isMoreDegraded, outrankingNodes } from './priorities.js';
+import { priorityLead, isMoreDegraded, outrankingNodes, packagePrioritiesStatus } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';
 import { findUnresolvedFailure } from './unreachable.js';
 import {
@@ -32,12 +32,14 @@ export function moveToPreferredNode(
 ): PlacementVerdict {
   const { snapshot, orders, candidate } = inputs;
   if (candidate.failback !== 'automatic' || !canMoveAutomatically(inputs)) return stay;
-  const preferred = outrankingNodes(snapshot, candidate, node).filter((it) => canTakeOver(inputs, it, node));
-  const healthier = preferred.find((it) => isMoreDegraded(snapshot, candidate, node, it));
+  const outranking = outrankingNodes(snapshot, candidate, node);
+  const healthier = outranking.find(
+    (it) => isMoreDegraded(snapshot, candidate, node, it) && canTakeOver(inputsForFailover(inputs, node), it, node),
+  );
   if (healthier !== undefined) return failOverByPriority(inputs, node, healthier, stay);
   if (orders.packages[candidate.name]?.at === node) return stay;
   // Every preferred node has its own wait, and the waits run at the same time.
-  const pending = preferred.map((it) => pendingFailback(inputs, it));
+  const pending = outranking.filter((it) => canTakeOver(inputs, it, node)).map((it) => pendingFailback(inputs, it));
   const due = pending.find(({ isDue }) => isDue);
   if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
   const suspended = whyFailbackIsSuspended(inputs) ?? findUnresolvedFailure(snapshot, candidate, due.node);
@@ -46,6 +48,13 @@ export function moveToPreferredNode(
     ? priorityLead(snapshot, candidate, due.node, node)
     : { code: 'preferred-node-healthy', node: due.node };
   return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
+}
+
+/** A node on which the package was unreachable is still better than one on which its service is down. */
+function inputsForFailover(inputs: PackagePlacementInputs, node: string): PackagePlacementInputs {
+  const { snapshot, candidate } = inputs;
+  const isDown = packagePrioritiesStatus(snapshot, candidate)?.[node]?.serviceFails !== undefined;
+  return isDown ? { ...inputs, snapshot: { ...snapshot, reachability: {} } } : inputs;
 }
 
 /** Returns whether the package would fail back from `node` once a preferred node is fit. */

@@ -95,6 +95,7 @@ export function applyConfig(env: NodeEnvironment, state: PackagesState, before: 
     state.requestedNodes,
     state.moves,
     state.failovers ?? {},
+    state.probeFailovers ?? {},
     state.seen,
     prerequisiteReports,
     ...ofListeners,

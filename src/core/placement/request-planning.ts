@@ -261,6 +261,7 @@ function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
   const { orders } = snapshot.document;
   const cleared = {
     failovers: undefined,
+    probeFailovers: undefined,
     ranTwice: undefined,
     resets: (orders.packages[name]?.resets ?? 0) + 1,
     ...(isDisabledByFailure(snapshot, name) && { enabled: true }),

@@ -172,6 +172,7 @@ export interface PackagesState {
   moves: Record<string, Ms[]>;
   /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
   failovers?: Record<string, { count: number; resets: number; at: Ms }>;
+  probeFailovers?: Record<string, { count: number; resets: number; at: Ms }>;
   /** The hold on each `package@node` on which a start failed. After its end, an entry still prevents a failback. */
   failed: Record<string, Hold>;
   /** Whether the last evaluation found a placement that should change. */
@@ -288,7 +289,10 @@ export interface ClusterSnapshot {
   clientPaths?: ReadonlyMap<string, readonly ClientPath[]>;
   /** Returns whether only an operator can release the package from that node once the node is offline. */
   needsManualFencing?: (name: string, node: string) => boolean;
-  memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'prerequisites'> &
+  memory: Pick<
+    PackagesState,
+    'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'probeFailovers' | 'prerequisites'
+  > &
     Partial<Pick<PackagesState, 'tasks'>>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
   lasts: (condition: string, forMs: Ms) => boolean;

@@ -81,9 +81,15 @@ export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Pa
   return reachability?.failover ?? group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
 }
 
+/** A move would also interrupt the clients that are being answered. */
+function mayFailOver(snapshot: ClusterSnapshot, pkg: Package, group: readonly Package[]): boolean {
+  if (snapshot.reachability?.[pkg.name]?.facts.isAnswering) return pkg.reachability?.failover === true;
+  return mayMoveOnSuspicion(pkg, group);
+}
+
 function hasFailureFollowed({ reachability }: ClusterSnapshot, { name }: Package): boolean {
   const facts = reachability?.[name]?.facts;
-  return facts !== undefined && facts.failingOn !== null && facts.failedOn.length > 1;
+  return facts !== undefined && facts.failingOn !== null && (facts.failedOn.length > 1 || facts.isRecurring);
 }
 
 /** Returns whether the package is unreachable, and stays where it is only because a move has not helped. */
@@ -91,7 +97,7 @@ export function hasStoppedMoving(snapshot: ClusterSnapshot, pkg: Package): boole
   return (
     hasFailureFollowed(snapshot, pkg) &&
     mayMoveAutomatically(pkg, snapshot.document.orders) &&
-    mayMoveOnSuspicion(pkg, dependencyGroup(snapshot.packages, pkg))
+    mayFailOver(snapshot, pkg, dependencyGroup(snapshot.packages, pkg))
   );
 }
 
@@ -119,7 +125,7 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
     const failed = failedPlannedMove(snapshot, member);
     const back = failed && moveBack(inputs, failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
-    if (!mayMoveOnSuspicion(member, group) || hasFailureFollowed(snapshot, member)) continue;
+    if (!mayFailOver(snapshot, member, group) || hasFailureFollowed(snapshot, member)) continue;
     const why = lastingFailure(snapshot, member, node);
     if (why !== null) return failOver(inputs, node, why);
   }

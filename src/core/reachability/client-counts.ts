@@ -11,6 +11,8 @@ import type { ReachabilityContext } from './state.js';
 
 /** The time for which a reading counts. */
 export const WINDOW_MS: Ms = 10_000;
+/** A reading up to this long after a probe has failed may still describe the time before the fault. */
+export const READING_LAG_MS: Ms = 1500;
 /** A port is busy if it has answered clients in this many of the last ten readings. */
 const BUSY_READINGS = 5;
 /** A busy port that has answered nobody for this long has lost its clients. */
@@ -98,7 +100,7 @@ function count(port: PortState, reading: PortReading, now: Ms): void {
   const isServed = answered > 0 || hasProgress;
   if (attempts === 0 && replies === 0 && !isServed) return;
   counts.window.push({ at: now, attempts, answered, isServed });
-  counts.waitingClients = reading.waitingClients;
+  if (answered > 0) counts.connectedAt = now;
   counts.starved = isServed ? null : extend(counts.starved, attempts, now);
   counts.unreplied = replies > 0 ? null : extend(counts.unreplied, attempts, now);
   port.isProven ||= provesPort(reading);

@@ -4,15 +4,13 @@
  */
 import type { Ms } from '../input.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
+import { withoutHostPorts } from './answering.js';
 import { requestRound } from './attempts.js';
-import { isClientExpected } from './client-counts.js';
+import { isClientExpected, READING_LAG_MS } from './client-counts.js';
 import { isDerived, pingsOf, type CheckProbe, type PingProbe, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
-import { isDecisive, portKey, type PortState } from './port-state.js';
+import { portKey, type PortState } from './port-state.js';
 import type { OwnAttempts, ReachabilityContext } from './state.js';
-
-/** A reading up to this long after a probe has failed may still describe the time before the fault. */
-const READING_LAG_MS: Ms = 1500;
 
 export function weighDerivedProbes(context: ReachabilityContext, probed: ProbedPackage): void {
   const { env, state, now } = context;
@@ -22,7 +20,7 @@ export function weighDerivedProbes(context: ReachabilityContext, probed: ProbedP
     const { own } = state.probes[probe.index]!;
     // The clients' word stands while the probe keeps failing, so that a quiet night does not move the package.
     if (own.result !== 'fails' || !isDerived(probe) || (own.weighed === 'overruled' && probe.kind === 'ping')) continue;
-    const ports = Object.values(clients.ports);
+    const ports = withoutHostPorts(Object.values(clients.ports));
     const isProven = probe.kind === 'check' && isPortFailing(context, probed, probe);
     let weighed = isProven ? 'fails' : weighClients(own, ports, now);
     weighed ??= probe.kind === 'ping' ? weighSilence(context, probed, probe, ports) : 'unproven';
@@ -34,8 +32,8 @@ export function weighDerivedProbes(context: ReachabilityContext, probed: ProbedP
 }
 
 function isPortFailing({ env, state }: ReachabilityContext, probed: ProbedPackage, { listener }: CheckProbe): boolean {
-  const port = listener && state.packages[probed.pkg.name]!.clients.ports[portKey(listener)];
-  return port?.failure?.node === env.self.name && isDecisive(probed, port);
+  const { failing } = state.packages[probed.pkg.name]!.clients.summary;
+  return failing.some((port) => listener && port.node === env.self.name && portKey(port) === portKey(listener));
 }
 
 /** Returns null if no client has been answered lately. */

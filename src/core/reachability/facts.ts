@@ -1,10 +1,11 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
 import { isHeld, nextHold } from '../avoidance.js';
+import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
-import type { ProbedPackage } from './plan.js';
-import { portKey } from './port-state.js';
+import { isDerived, type ProbedPackage } from './plan.js';
+import { portKey, type PortState } from './port-state.js';
 import type { ReachabilityContext, ReachabilityFacts } from './state.js';
 
 /** A command does not wait longer than this for a first attempt, which the rate limits delay in a large cluster. */
@@ -21,6 +22,8 @@ export const NO_FACTS: ReachabilityFacts = {
   servedOn: null,
   isVerifying: false,
   failedOn: [],
+  isAnswering: false,
+  isRecurring: false,
   avoided: [],
 };
 
@@ -30,6 +33,16 @@ function isStoppedForDependency(membership: MembershipState, name: string): bool
   return document?.placements[name]?.state === 'halt' && placementReasons(document, name)[0]?.cause === 'depends-on';
 }
 
+/** A ping does not show that a port which has failed works again, or that its clients do without it. */
+function isSettled(port: PortState | undefined): boolean {
+  return port === undefined || port.isRetired || port.view?.isServed === true;
+}
+
+/** A repeated local check fails only together with its port, so it adds nothing to the counts. */
+function failsByItself({ probe, result }: JudgedProbe): boolean {
+  return result === 'fails' && (probe.kind === 'ping' || !isDerived(probe));
+}
+
 export function nextFacts(
   { state, membership, now }: ReachabilityContext,
   { pkg, probes }: ProbedPackage,
@@ -37,11 +50,12 @@ export function nextFacts(
 ): ReachabilityFacts {
   const known = state.packages[pkg.name]!;
   const { active, clients } = known;
-  const { failing, lost, missingListeners } = clients.summary;
+  const { failing, answering, lost, missingListeners } = clients.summary;
   let { servedOn, failedOn } = known.facts;
   const resets = clusterState(membership)?.orders.packages[pkg.name]?.resets ?? 0;
   if (resets !== known.resets) {
     Object.assign(known, { resets, holds: {} });
+    for (const port of Object.values(clients.ports)) port.recursUntil = NEVER;
     failedOn = [];
   }
   const failingPorts = failing.filter(({ node }) => node === active?.node).map(portKey);
@@ -62,10 +76,10 @@ export function nextFacts(
   } else if (active?.relay === null && !judged.some(isUndecided) && !arePortsOpen) {
     if (servedOn !== active.node) clients.dueAt = now;
     servedOn = active.node;
-    // A ping does not show that a port which has failed works again.
-    const isRepaired = (key: string): boolean => clients.ports[key]?.view?.isServed ?? !(key in clients.ports);
     const isVerified =
-      known.finding.code === 'probed' || clients.failedPorts.length === 0 || clients.failedPorts.some(isRepaired);
+      known.finding.code === 'probed' ||
+      clients.failedPorts.length === 0 ||
+      clients.failedPorts.some((key) => isSettled(clients.ports[key]));
     if (known.finding.state === 'reachable' && isVerified) {
       // A fault that followed the package to this node says nothing against the other nodes.
       for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn))
@@ -75,6 +89,11 @@ export function nextFacts(
       failedOn = [];
     }
   }
+  const ports = failingPorts.map((key) => clients.ports[key]!);
+  const isByCounts = ports.length > 0 && !judged.some(failsByItself);
+  const isAnswering = isByCounts && ports.every(({ address, isRetired }) => isRetired || answering.includes(address));
+  const isRecurring = isByCounts && (failedOn.length > 1 || ports.every(({ recursUntil }) => now < recursUntil));
+  if (isRecurring) for (const port of ports) port.recursUntil = now + pkg.movesWindowMs;
   const isAwaited = ({ result, probe }: JudgedProbe): boolean =>
     result === 'suspect' ||
     (result === 'pending' &&
@@ -87,5 +106,15 @@ export function nextFacts(
       ? probes.some(({ index }) => state.probes[index]!.isVerified) || clients.summary.hasServed
       : arePortsOpen || judged.some(isAwaited);
   const avoided = pkg.nodes.filter((node) => isHeld(known.holds[node], now));
-  return { failingOn, lostPorts: lost, missingListeners, servedOn, isVerifying, failedOn, avoided };
+  return {
+    failingOn,
+    lostPorts: lost,
+    missingListeners,
+    servedOn,
+    isVerifying,
+    failedOn,
+    isAnswering,
+    isRecurring,
+    avoided,
+  };
 }

@@ -100,7 +100,7 @@ export function findingOf(
 ): Finding {
   const { env, state, now } = context;
   const { active, clients } = state.packages[probed.pkg.name]!;
-  const { failing, failingSince, doubtful, serving, isDecisivePortServing, hasLocalFault } = clients.summary;
+  const { failing, failingSince, doubtful, serving, answering, hasLocalFault } = clients.summary;
   const byClients = (state: Finding['state'], ports: PortEvidence[], since: Ms): Finding => ({
     state,
     code: 'clients',
@@ -118,7 +118,7 @@ export function findingOf(
   const passing = judged.filter(({ result }) => result === 'passes');
   const configured = confirmed.find(({ probe }) => !isDerived(probe));
   if (configured !== undefined) return byProbe('unreachable', configured);
-  if (failing.length > 0) return byClients(isDecisivePortServing ? 'partial' : 'unreachable', failing, failingSince);
+  if (failing.length > 0) return byClients(answering.length > 0 ? 'partial' : 'unreachable', failing, failingSince);
   if (confirmed[0]) return byProbe(isPartial(confirmed, passing) ? 'partial' : 'unreachable', confirmed[0]);
   if (doubtful.length > 0) return byClients('doubtful', doubtful, now);
   const [unconfirmed] = failuresOf(context, probed, 'doubtful');

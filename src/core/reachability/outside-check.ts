@@ -72,6 +72,8 @@ function begin(context: ReachabilityContext, it: OwnCheck): void {
   const { active, clients } = state.packages[name]!;
   own.askedAt = now;
   if (active?.node !== env.self.name) return run(context, it, check.target);
+  // An idle port is judged too, so that the observers' failure is on record when its next client arrives.
+  clients.dueAt = now;
   if (check.control) return run(context, it, check.control);
   if (check.listener === undefined || !state.isCounting) return run(context, it, check.target);
   const view = clients.ports[portKey(check.listener)]?.view;

@@ -1,17 +1,19 @@
 /**
  * Lets the observers connect to a port, which tells a banned client or a SYN flood from a fault of the service. They
- * connect once to establish a baseline, and otherwise only at the active node's request and with a back-off, because
- * some servers ban a host that keeps connecting without logging in.
+ * connect once to establish a baseline, and otherwise only at the active node's request or while they are shut out.
+ * They back off, because some servers ban a host that keeps connecting without logging in.
  */
 import { backOffDelayMs } from '../back-off.js';
+import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { ConnectionResult } from '../wire/port-report.js';
 import { observersOf } from './active-placement.js';
 import { requestRound } from './attempts.js';
+import { READING_LAG_MS } from './client-counts.js';
 import { checksOf, type ProbedPackage } from './plan.js';
-import { freshConnections, isDecisive, type PortState } from './port-state.js';
+import { freshConnections, isDecisive, portKey, type PortState } from './port-state.js';
 import { resultOnNode } from './reports.js';
-import type { ReachabilityContext } from './state.js';
+import type { NodeResult, ReachabilityContext } from './state.js';
 
 const TIMEOUT_MS: Ms = 1000;
 const MISSES_TO_FAIL = 2;
@@ -28,19 +30,49 @@ export function observersResult(
   probed: ProbedPackage,
   port: PortState,
 ): ConnectionResult | null {
+  const results = observations(context, probed, port).map(({ result }) => result);
+  return (['passes', 'pending', 'fails'] as const).find((result) => results.includes(result)) ?? null;
+}
+
+interface Observation {
+  node: string;
+  result: ConnectionResult;
+  /** The observer's result of the outside check that uses the port. It stands in for a connection to a UDP port. */
+  check: NodeResult | null;
+}
+
+function observations(context: ReachabilityContext, probed: ProbedPackage, port: PortState): Observation[] {
   const { state, membership } = context;
   const active = state.packages[probed.pkg.name]!.active!;
-  const check = checksOf(probed, port).map(({ index }) => state.probes[index]!)[0];
-  const results = observersOf(context, probed, active.node).flatMap((node): ConnectionResult | [] => {
-    if (port.protocol === 'udp') {
-      const { result } = (check?.isVerified && resultOnNode(context, check, node, active)) || {};
-      if (result === undefined) return [];
-      return result === 'passes' || result === 'fails' ? result : 'pending';
-    }
+  const probe = checksOf(probed, port).map(({ index }) => state.probes[index]!)[0];
+  return observersOf(context, probed, active.node).flatMap((node): Observation | [] => {
+    const check = probe?.isVerified ? resultOnNode(context, probe, node, active) : null;
+    if (port.protocol === 'udp' && check !== null)
+      return { node, check, result: check.result === 'passes' || check.result === 'fails' ? check.result : 'pending' };
     if (!mayConnect(probed, port) || !membership.peers[node]?.abilities.observesPorts) return [];
-    return port.told[node]?.tag === active.tag ? port.told[node].connection : 'pending';
+    return { node, check, result: port.told[node]?.tag === active.tag ? port.told[node].connection : 'pending' };
   });
-  return (['passes', 'pending', 'fails'] as const).find((result) => results.includes(result)) ?? null;
+}
+
+/** Decides on the active node whether the observers have been shut out, so that their failure confirms nothing. */
+export function trackExclusion(context: ReachabilityContext, probed: ProbedPackage, port: PortState): void {
+  const { state, now } = context;
+  const { observers, connectedAt } = port.counts;
+  const seen = observations(context, probed, port);
+  for (const { node, result, check } of seen) {
+    const last = observers[node];
+    // An observer that has connected since its check began to fail is only refused that URL.
+    const isFailing = result === 'fails' || (check?.result === 'fails' && check.since > (last?.at ?? NEVER));
+    if (result === 'passes') observers[node] = { passes: true, at: now };
+    else if (isFailing && last?.passes !== false) observers[node] = { passes: false, at: now };
+  }
+  const isShutOut = ({ node }: Observation): boolean =>
+    observers[node]?.passes === false && connectedAt > observers[node].at + READING_LAG_MS;
+  // If the failure has moved the package, its witness is now the active node, and the same rule may exclude the others.
+  const endsFailure =
+    now - connectedAt < READING_LAG_MS && state.packages[probed.pkg.name]!.clients.failedPorts.includes(portKey(port));
+  if (seen.some(({ result }) => result === 'passes')) port.excludesObservers = false;
+  else if (endsFailure || (seen.length > 0 && seen.every(isShutOut))) port.excludesObservers = true;
 }
 
 /** Starts this node's connection to the port if one is due. Returns the time of the next one, or null. */
@@ -53,7 +85,7 @@ export function connectIfDue(
   const { state, now, out } = context;
   const checks = checksOf(probed, port);
   port.hasBaseline ||= checks.some(({ index }) => state.probes[index]!.isVerified);
-  const isAsked = isObserver && port.view?.asksObservers === true;
+  const isAsked = isObserver && (port.view?.asksObservers === true || port.excludesObservers);
   if (isAsked !== port.connections.isAsked) port.connections = { ...freshConnections(now), isAsked };
   const { connections } = port;
   const needsBaseline =

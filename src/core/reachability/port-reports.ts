@@ -33,7 +33,7 @@ export function reportEntries({ env, state }: ReachabilityContext, { pkg }: Prob
   return Object.values(clients.ports)
     .filter(isWorthReporting)
     .map((port) => {
-      const { isProven, hadListener, hasBaseline, failure } = port;
+      const { isProven, hadListener, hasBaseline, excludesObservers, isRetired, failure } = port;
       const view = isActive ? port.view : null;
       return {
         address: virtualIps(env.cluster).byAddress.get(port.address)!.index,
@@ -44,6 +44,8 @@ export function reportEntries({ env, state }: ReachabilityContext, { pkg }: Prob
         isProven,
         hadListener,
         hasBaseline,
+        excludesObservers,
+        isRetired,
         isListenerKnown: port.isListening !== null,
         isListening: port.isListening === true,
         verdict: view?.verdict ?? 'unknown',
@@ -132,8 +134,14 @@ function readEntry(context: ReachabilityContext, node: string, entry: PortReport
   if (entry.isProven && (entry.isActive || !port.isProven)) port.hadListener = entry.hadListener;
   port.isProven ||= entry.isProven;
   port.hasBaseline ||= entry.hasBaseline;
+  const isRecalled = isRecollecting && before === undefined;
+  // After a repair, the clients often connect first, so an observer that seems to be shut out tries again at once.
+  if (entry.isActive && entry.excludesObservers && !port.excludesObservers) port.connections.dueAt = now;
+  if (entry.isActive) port.excludesObservers = entry.excludesObservers;
+  else port.excludesObservers ||= isRecalled && entry.excludesObservers;
+  port.isRetired ||= (isRecalled || entry.isActive) && entry.isRetired;
   const failedOn = nodes[entry.failedOn - 1];
-  if (isRecollecting && before === undefined && failedOn !== undefined && !port.view?.isServed)
+  if (isRecalled && failedOn !== undefined && !port.view?.isServed)
     port.failure ??= { node: failedOn, fault: entry.fault ?? 'no-reply', since: now, lagMs: 0 };
   clients.dueAt = now;
   const hasOnlyNewCounts =

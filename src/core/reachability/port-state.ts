@@ -44,7 +44,10 @@ export interface ClientCounts {
   starved: Unanswered | null;
   /** The attempts since a reply last left the node. */
   unreplied: Unanswered | null;
-  waitingClients: number;
+  /** The last time at which a new client was answered. */
+  connectedAt: Ms;
+  /** For each observer, the last time at which it was known to connect, or the first at which it was known to fail. */
+  observers: Record<string, { passes: boolean; at: Ms }>;
   /** Whether an observer has failed to connect during the present failure, so that its success ends the failure. */
   hasObserverFailed: boolean;
 }
@@ -69,6 +72,12 @@ export interface PortState extends ServicePort {
   hadListener: boolean;
   /** Whether an observer has ever connected. Until then, an allow-list may explain its failure. */
   hasBaseline: boolean;
+  /** Whether new clients have connected since the observers began to fail, and no observer has. */
+  excludesObservers: boolean;
+  /** Whether the address has kept answering clients while this port failed, and the port has answered none since. */
+  isRetired: boolean;
+  /** Until this time, a failure of the port continues one that a move did not end. */
+  recursUntil: Ms;
   /** Whether a socket listens on this node, and the time at which that last changed. */
   isListening: boolean | null;
   listenerChangedAt: Ms;
@@ -99,7 +108,8 @@ export interface PortSummary {
   /** The faults that do not affect the package's state. */
   warnings: PortEvidence[];
   serving: PortEvidence[];
-  isDecisivePortServing: boolean;
+  /** The addresses on which clients of the service are being answered. */
+  answering: string[];
   hasLocalFault: boolean;
   /** Whether any port has served clients on the last node, so that a move can be verified by it. */
   hasServed: boolean;
@@ -133,7 +143,8 @@ export function freshCounts(): ClientCounts {
     wasBusy: false,
     starved: null,
     unreplied: null,
-    waitingClients: 0,
+    connectedAt: NEVER,
+    observers: {},
     hasObserverFailed: false,
   };
 }
@@ -142,13 +153,16 @@ export function freshConnections(now: Ms): OwnConnections {
   return { result: 'pending', isAsked: false, tries: 0, misses: 0, dueAt: now, id: null };
 }
 
-function newPort(port: ServicePort, origin: PortState['origin'], now: Ms): PortState {
+export function newPort(port: ServicePort, origin: PortState['origin'], now: Ms): PortState {
   return {
     ...servicePortOf(port),
     origin,
     isProven: false,
     hadListener: false,
     hasBaseline: false,
+    excludesObservers: false,
+    isRetired: false,
+    recursUntil: NEVER,
     isListening: null,
     listenerChangedAt: now,
     usedAt: now,
@@ -170,7 +184,7 @@ export function emptySummary(): PortSummary {
     doubtful: [],
     warnings: [],
     serving: [],
-    isDecisivePortServing: false,
+    answering: [],
     hasLocalFault: false,
     hasServed: false,
     isAwaited: false,

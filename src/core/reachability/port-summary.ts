@@ -2,6 +2,7 @@
 import type { Ms } from '../input.js';
 import type { PortEvidence, PortStatus } from '../status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
+import { affectsPackage, answeringAddresses, trackRetirement } from './answering.js';
 import type { ProbedPackage } from './plan.js';
 import { emptySummary, isDecisive, servicePortOf } from './port-state.js';
 import type { PackageClients, PortState, PortSummary } from './port-state.js';
@@ -44,21 +45,22 @@ export function portStatuses(probed: ProbedPackage, { ports }: PackageClients): 
 export function summarize(context: ReachabilityContext, probed: ProbedPackage): PortSummary {
   const { active, clients } = context.state.packages[probed.pkg.name]!;
   const summary = emptySummary();
-  for (const port of Object.values(clients.ports)) {
+  const ports = Object.values(clients.ports);
+  summary.answering = answeringAddresses(probed, ports);
+  for (const port of ports) {
+    trackRetirement(port, summary.answering, context.now);
     const { view, failure } = port;
     const node = failure?.node ?? active?.node;
     summary.hasServed ||= port.expected !== null;
     if (node === undefined) continue;
     const evidence: PortEvidence = { ...servicePortOf(port), node, ...stateOf(port) };
-    const decides = isDecisive(probed, port);
+    const decides = affectsPackage(probed, port, summary.answering);
     if (failure !== null && decides) {
       if (summary.failing.push(evidence) === 1 || failure.since < summary.failingSince)
         summary.failingSince = failure.since;
     } else if (view?.verdict === 'local') summary.hasLocalFault = true;
-    else if (evidence.state === 'serving') {
-      summary.serving.push(evidence);
-      summary.isDecisivePortServing ||= decides && !view!.isSuspect;
-    } else if (evidence.fault !== undefined && view?.verdict !== 'one-way')
+    else if (evidence.state === 'serving') summary.serving.push(evidence);
+    else if (evidence.fault !== undefined && view?.verdict !== 'one-way')
       (decides ? summary.doubtful : summary.warnings).push(evidence);
     if (active !== null) compareWithLastNode(context, probed, port, summary);
   }

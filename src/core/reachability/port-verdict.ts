@@ -11,8 +11,6 @@ import type { ReachabilityContext } from './state.js';
 
 /** Attempts must go unanswered in this many readings and for this long, which a scan or a short restart does not cause. */
 const LASTING = { readings: 3, ms: 2900 };
-/** This many clients that all fail cannot be explained by a ban. */
-const WAITING_CLIENTS_TO_FAIL = 3;
 /** The time for which a listener may be missing while no client tries. */
 export const LISTENER_WAIT_MS: Ms = 10_000;
 
@@ -138,9 +136,10 @@ function judgeStarved(
   port: PortState,
   isPingFailing: boolean,
 ): Judgment {
-  const { counts } = port;
+  const { counts, expected } = port;
   const observed = observersResult(context, probed, port);
-  const isConfirmed = observed === 'fails' && (port.hasBaseline || isPingFailing);
+  const hasWitness = port.hasBaseline && !port.excludesObservers;
+  const isConfirmed = observed === 'fails' && (hasWitness || isPingFailing);
   if (!isLasting(counts.unreplied)) {
     // Replies that complete no handshake are also what a SYN flood causes.
     if (observed === 'pending') return OPEN;
@@ -149,8 +148,11 @@ function judgeStarved(
     return isConfirmed || isPingFailing ? { verdict: 'failing', fault: 'replies-lost' } : FINE;
   }
   if (lacksListener(port)) return { verdict: 'failing', fault: 'no-listener' };
-  if (counts.waitingClients >= WAITING_CLIENTS_TO_FAIL || isConfirmed) return { verdict: 'failing', fault: 'no-reply' };
+  if (isConfirmed) return { verdict: 'failing', fault: 'no-reply' };
   if (observed === 'passes') return FINE;
-  const isOpen = observed === 'pending' || context.now - counts.servedAt < WINDOW_MS;
-  return isOpen ? OPEN : { verdict: 'doubtful', fault: 'no-reply' };
+  if (observed === 'pending') return OPEN;
+  // A UDP server may ignore the sessions of the previous node, as a VPN does, but an open TCP port answers every SYN.
+  const isLostInMove = expected?.isBusy && expected.node !== context.env.self.name && counts.servedAt === NEVER;
+  if (isLostInMove && port.protocol === 'tcp') return { verdict: 'failing', fault: 'no-reply' };
+  return context.now - counts.servedAt < WINDOW_MS ? OPEN : { verdict: 'doubtful', fault: 'no-reply' };
 }

@@ -4,14 +4,14 @@
  *   readings ─▶ verdict (active node) ─▶ control by the local check ─▶ report ─▶ view, failure ─▶ summary
  */
 import type { CheckTarget } from '../../config/cluster.js';
-import { FAR_FUTURE } from '../health/state.js';
+import { FAR_FUTURE, NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { EPHEMERAL_PORT_MIN } from '../probe-io.js';
 import { observersOf } from './active-placement.js';
 import { announceAgain, requestRound } from './attempts.js';
 import { expireCounts } from './client-counts.js';
 import { localPortOf, pingsOf, type ProbedPackage } from './plan.js';
-import { connectIfDue, recordConnection } from './port-observer.js';
+import { connectIfDue, recordConnection, trackExclusion } from './port-observer.js';
 import { reportEntries, viewOfEntry } from './port-reports.js';
 import { portKey, type PortState, type PortView } from './port-state.js';
 import { summarize } from './port-summary.js';
@@ -35,8 +35,10 @@ export function judgePortsIfDue(context: ReachabilityContext, probed: ProbedPack
   for (const port of ports) {
     expireCounts(port, now);
     const told = active && port.told[active.node];
-    if (active?.node === env.self.name) port.view = judgePort(context, probed, port);
-    else port.view = told?.isActive && told.tag === active?.tag ? viewOfEntry(told) : null;
+    if (active?.node === env.self.name) {
+      trackExclusion(context, probed, port);
+      port.view = judgePort(context, probed, port);
+    } else port.view = told?.isActive && told.tag === active?.tag ? viewOfEntry(told) : null;
   }
   if (active?.node === env.self.name) applyControl(context, probed, ports);
   const isObserver = active !== null && observersOf(context, probed, active.node).includes(env.self.name);
@@ -45,12 +47,14 @@ export function judgePortsIfDue(context: ReachabilityContext, probed: ProbedPack
     const { view, counts } = port;
     trackFailure(context, probed, port);
     if (view?.isServed) port.usedAt = now;
+    if (view?.isServed && view.isBusy) port.recursUntil = NEVER;
     if (view && active!.node === facts.servedOn) port.expected = expectationOf(context, probed, port, view);
     const isChanging =
       counts.window.length > 0 ||
       now - changedAt <= (port.expected?.node === active?.node ? FAILURE_KEPT_MS : COMPARISON_MS) + INTERVAL_MS ||
       now - port.listenerChangedAt <= LISTENER_WAIT_MS + INTERVAL_MS ||
       port.failure !== null ||
+      port.excludesObservers ||
       (view !== null && (view.asksObservers || view.fault !== null));
     const connectAt = connectIfDue(context, probed, port, isObserver) ?? FAR_FUTURE;
     const isRetiring = port.origin === 'observed' && view !== null && (view.isListening === false || isAdverse(view));
@@ -74,10 +78,10 @@ function expectationOf(
   port: PortState,
   view: PortView,
 ): PortState['expected'] {
-  const isRetired = port.hadListener && view.isListening === false;
+  const isUnbound = port.hadListener && view.isListening === false;
   // The kernel probably chose this number, as it does for the lock manager of NFS, and will choose another on the next node.
   const isEphemeral = port.origin === 'observed' && port.port >= EPHEMERAL_PORT_MIN;
-  if (!port.isProven || isRetired || isEphemeral || view.fault !== null) return null;
+  if (!port.isProven || port.isRetired || isUnbound || isEphemeral || view.fault !== null) return null;
   const { node } = state.packages[probed.pkg.name]!.active!;
   const hadPings = pingsOf(probed, port.address).every(({ index }) => state.probes[index]!.failure === null);
   return { node, hasListener: port.hadListener, isBusy: view.isBusy, hadPings };

@@ -90,6 +90,10 @@ export interface ReachabilityFacts {
   isVerifying: boolean;
   /** The nodes on which the package has been unreachable in the present outage, in order. */
   failedOn: string[];
+  /** Whether only ports fail, and each of their addresses answers clients on another port. */
+  isAnswering: boolean;
+  /** Whether only ports fail, and a recent move for the same failure has not helped. */
+  isRecurring: boolean;
   /** The nodes on which the package was recently unreachable, although it was then reachable on another. */
   avoided: string[];
 }

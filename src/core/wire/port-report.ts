@@ -39,6 +39,8 @@ const FLAGS = [
   'isBusy',
   'isSuspect',
   'asksObservers',
+  'excludesObservers',
+  'isRetired',
 ] as const;
 
 export interface PortReportEntry extends Record<(typeof FLAGS)[number], boolean> {

@@ -131,7 +131,9 @@ function hasProof({ reachability, ports = [] }: PackageStatus, proof: OutageProo
   if (reachability === undefined || reachability.code === 'no-probes') return true;
   if (reachability.state !== 'reachable' || (proof === 'check' && reachability.hasUnprovenCheck)) return false;
   if (proof !== 'clients' || ports.every(({ origin }) => origin === 'observed')) return true;
-  return reachability.code === 'probed' || ports.some(({ isDecisive, state }) => isDecisive && state === 'serving');
+  // A package is reachable in spite of a failing port only if its clients are answered on another.
+  const isJudged = ports.some(({ isDecisive, state }) => isDecisive && (state === 'serving' || state === 'failing'));
+  return reachability.code === 'probed' || isJudged;
 }
 
 /**

@@ -12,8 +12,8 @@ import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
-/** Fewer clients than this may all be banned, which baton assumes for 10 s after the port's last answer. */
-const FEW_CLIENTS = { below: 3, withinMs: 12_000 };
+/** Without an observer, the failing clients may all be banned, which baton assumes for 10 s after the port's last answer. */
+const UNOBSERVED_WITHIN_MS: Ms = 12_000;
 /** After this time of undisturbed service, every probe of a package has succeeded and all nodes know that. */
 const VERIFIED_AFTER_MS: Ms = 3000;
 /** The faults that send a virtual IP's packets astray, while the node's own address still works. */
@@ -156,7 +156,7 @@ export class OutageNoticedInvariant implements Invariant {
         const others = tried.filter((it) => it.protocol === protocol && it.port === port);
         if (!wasAnswered || !others.every(({ isFailing }) => isFailing)) continue;
         const hasObserver = protocol === 'tcp' && pkg.nodes.length > 1 && causes.length === faults.length;
-        const withinMs = others.length < FEW_CLIENTS.below && !hasObserver ? FEW_CLIENTS.withinMs : WITHIN_MS;
+        const withinMs = hasObserver ? WITHIN_MS : UNOBSERVED_WITHIN_MS;
         return { text: `port ${port}/${protocol} of ${address} answers nobody`, withinMs };
       }
     }

@@ -7,6 +7,7 @@ import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
 import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
 import { findStandbyFaults } from '../../core/health/readiness.js';
 import { NO_FACTS } from '../../core/reachability/facts.js';
+import { emptySummary, newPort } from '../../core/reachability/port-state.js';
 import type { Hold } from '../../core/avoidance.js';
 import { FIRST_HOLD_FRACTION } from '../../core/health/flap.js';
 import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
@@ -27,7 +28,12 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   }
   convertHolds(state, options);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
-  for (const known of Object.values(state.reachability.packages)) known.facts = { ...NO_FACTS, ...known.facts };
+  for (const known of Object.values(state.reachability.packages)) {
+    known.facts = { ...NO_FACTS, ...known.facts };
+    for (const port of Object.values(known.clients.ports))
+      fillMissing(port, newPort(port, port.origin, port.usedAt), 1);
+    fillMissing(known.clients.summary, emptySummary());
+  }
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')

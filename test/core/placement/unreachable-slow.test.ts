@@ -53,7 +53,7 @@ describe('a move that does not help', () => {
     expect([moves().length, (await status()).avoided]).toEqual([2, [STOPPED]]);
   });
 
-  test('does not prevent a move after clients have been served again', async () => {
+  test('does not prevent a move after clients have been served steadily', async () => {
     const { inject, heal, wait, moves, status } = await start(HTTP);
     for (const node of NODES) await inject(`block-service ${node}`);
     await wait(25);
@@ -72,6 +72,61 @@ describe('a move that does not help', () => {
     await inject('power-off beta');
     await wait(5);
     expect(moves()).toEqual(['probe-failed beta', expect.stringMatching(/^node-lost /)]);
+  });
+});
+
+test.each([
+  [{}, []],
+  [{ reachability: { failover: true } }, ['probe-failed beta']],
+  [{ reachability: { checks: [{ tcp: `${VIP}:80` }] } }, ['probe-failed beta']],
+])('with %j, the failure of one of two ports causes the moves %j', async (keys, expected) => {
+  const { lab, inject, wait, moves } = await start({ ports: [80, 443], ...keys });
+  await inject('block-port alpha 80');
+  await wait(20);
+  expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'reachability', cause: 'probe-failed' }));
+  expect(moves()).toEqual(expected);
+});
+
+describe('the moves of an unreachable package', () => {
+  /** Blocks the port on the active node of a pair that often. */
+  async function chase(times: number, keys: object = {}) {
+    const cluster = await start({ nodes: ['alpha', 'beta'], ...keys });
+    for (let i = 0; i < times; i++) {
+      const fault = `block-port ${NODES[i % 2]} 80`;
+      await cluster.inject(fault);
+      await cluster.wait(16);
+      await cluster.heal(fault);
+    }
+    return cluster;
+  }
+
+  test.each([
+    ['failover-delayed', 6, 6, {}],
+    ['failover-limit', 2, 1, { stopAfterMoves: 1 }],
+  ])('end in %s, which does not hold for a failed check', async (cause, faults, count, keys) => {
+    const { inject, wait, moves, status } = await chase(faults, keys);
+    expect(moves()).toHaveLength(count);
+    expect((await status()).avoided).toContainEqual(expect.objectContaining({ cause }));
+    await inject(`service-off ${NODES[count % 2]} web`);
+    await wait(6);
+    expect(moves().slice(count)).toEqual([`check-failed ${NODES[(count + 1) % 2]}`]);
+  });
+
+  const WEIGHTED = {
+    ports: [80],
+    checks: [{ tcp: 80, weight: -50 }],
+    nodePriorities: { alpha: 110, beta: 100 },
+    failback: 'automatic',
+  };
+
+  test.each([
+    ['power-off beta', 'node-lost alpha', { stopAfterMoves: 1 }],
+    ['service-off beta web', 'check-failed alpha', WEIGHTED],
+  ])('do not keep it from the node that it has left after %s', async (fault, move, keys) => {
+    const { inject, wait, moves } = await chase(1, keys);
+    await inject(fault);
+    await wait(10);
+    expect(moves()).toEqual(['probe-failed beta', move]);
   });
 });
 
@@ -98,6 +153,16 @@ describe('a planned move is verified by its ports', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/bind-dynamic.* was moved back to alpha/)]);
     expect(moves().slice(1)).toEqual(['moved-back alpha']);
   });
+
+  test.each([{}, { reachability: { checks: [] } }])(
+    'with %j, it is undone if one of two busy ports is blocked',
+    async (keys) => {
+      const { inject, run, moves } = await start({ ports: [80, 443], ...keys });
+      await inject('block-port beta 443');
+      expect(await run(MOVE)).toMatchObject({ code: 1 });
+      expect(moves()).toEqual(['operator beta', 'moved-back alpha']);
+    },
+  );
 
   test('it is undone if only the relay has brought clients to the new node', async () => {
     const { inject, run, moves } = await start();

@@ -13,7 +13,7 @@ export const VIP = '10.0.0.100';
 const NODES = ['alpha', 'beta'] as const;
 type NodeName = (typeof NODES)[number];
 const STEP_MS: Ms = 100;
-const NO_TRAFFIC = { attempts: 0, replies: 0, answered: 0, hasProgress: false, waitingClients: 0, isListening: true };
+const NO_TRAFFIC = { attempts: 0, replies: 0, answered: 0, hasProgress: false, isListening: true };
 
 /** What happens during a part of a test. Whatever it leaves out works. */
 export interface Conditions {

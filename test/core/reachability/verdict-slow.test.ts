@@ -9,13 +9,15 @@ const CONFIGURED = `reachability: { checks: [{ http: 'http://${VIP}/' }] }`;
 
 const SERVED = { attempts: 2, replies: 2, answered: 2, hasProgress: true };
 const PROGRESS = { hasProgress: true };
-const ONE_FAILS = { attempts: 2, waitingClients: 1 };
-const MANY_FAIL = { attempts: 9, waitingClients: 3 };
+const ONE_FAILS = { attempts: 2 };
+const MANY_FAIL = { attempts: 9 };
 const UNBOUND = { ...ONE_FAILS, isListening: false };
 const HALF_OPEN = { attempts: 5000, replies: 5000 };
 const UDP = { protocol: 'udp', port: 53 } as const;
 const UDP_SERVED = { ...SERVED, ...UDP, hasProgress: false };
 const SSH = { port: 22 };
+const BLOCKED: Conditions = { readings: [MANY_FAIL], observer: 'blocked' };
+const PORT_80_CLOSED: Conditions = { readings: [MANY_FAIL, { ...SERVED, port: 443 }], observer: 'blocked' };
 
 type Reading = NonNullable<Conditions['readings']>[number];
 
@@ -53,13 +55,6 @@ describe('an outage is proven within 15 seconds', () => {
       'unreachable clients no-listener',
     ],
     [
-      'many clients fail, and the observer does not',
-      HTTP,
-      [SERVED],
-      { readings: [MANY_FAIL] },
-      'unreachable clients no-reply',
-    ],
-    [
       'one client and the observer fail',
       TCP,
       [SERVED],
@@ -84,15 +79,33 @@ describe('an outage is proven within 15 seconds', () => {
       'one of two declared ports fails',
       'ports: [80, 443]',
       [],
-      { readings: [SERVED, { ...MANY_FAIL, port: 443 }] },
+      { readings: [SERVED, { ...MANY_FAIL, port: 443 }], observer: 'blocked' },
       'partial clients no-reply',
     ],
     [
-      'only a noted port still serves',
+      'only SSH and monitoring still serve',
       TCP,
       [SERVED],
-      { readings: [MANY_FAIL, { ...SERVED, ...SSH }] },
+      {
+        readings: [MANY_FAIL, { ...SERVED, ...SSH }, { ...SERVED, port: 9100 }, { ...SERVED, port: 10_050 }],
+        observer: 'blocked',
+      },
       'unreachable clients no-reply',
+    ],
+    ['only an undeclared port still serves', 'ports: [80]', [SERVED], PORT_80_CLOSED, 'unreachable clients no-reply'],
+    [
+      'another port serves, but the file asks for a failover',
+      `${TCP}, reachability: { failover: true }`,
+      [SERVED],
+      PORT_80_CLOSED,
+      'partial clients no-reply',
+    ],
+    [
+      'the route is lost, and only SSH still serves',
+      TCP,
+      [SERVED],
+      { readings: [{ ...SERVED, ...SSH }], ping: false, observer: 'blocked' },
+      'unreachable probed',
     ],
     ['nothing answers on an idle address', TCP, [], { ping: false, observer: 'blocked' }, 'unreachable probed'],
     ['the ping fails, and no port is known', '', [], { ping: false }, 'unreachable probed'],
@@ -176,6 +189,46 @@ describe('baton must not act', () => {
       'doubtful clients no-reply',
       ['unreachable'],
     ],
+    [
+      'strangers are refused, and the observer is not',
+      HTTP,
+      [SERVED],
+      { readings: [MANY_FAIL] },
+      'reachable probed',
+      [],
+    ],
+    [
+      'a resolver has lost its upstream server',
+      DNS,
+      [UDP_SERVED],
+      { readings: [{ ...MANY_FAIL, ...UDP }] },
+      'reachable probed',
+      [],
+    ],
+    [
+      'a VPN ignores old sessions',
+      'ports: [53/udp]',
+      [UDP_SERVED],
+      { readings: [{ ...MANY_FAIL, ...UDP }] },
+      'doubtful clients no-reply',
+      ['unreachable'],
+    ],
+    [
+      "the check's port is closed, and another serves",
+      TCP,
+      [SERVED],
+      PORT_80_CLOSED,
+      'reachable clients',
+      ['port-unanswered'],
+    ],
+    [
+      'the only service is SSH',
+      '',
+      [],
+      { readings: [{ ...SERVED, ...SSH }], ping: false, observer: 'blocked' },
+      'reachable clients',
+      ['probe-overruled'],
+    ],
     ['a SYN flood', TCP, [SERVED], { readings: [HALF_OPEN] }, 'reachable address-only', []],
     [
       'a SYN flood without an observer',
@@ -207,7 +260,7 @@ describe('baton must not act', () => {
       'a health port beside declared ports',
       `ports: [443], ${TCP}`,
       [SERVED],
-      { readings: [MANY_FAIL] },
+      BLOCKED,
       'reachable address-only',
       ['port-unanswered'],
     ],
@@ -328,13 +381,128 @@ describe('a failure', () => {
   });
 });
 
+describe('an address that answers on another port', () => {
+  test.each([
+    ['ports: [80, 443]', 'partial', true],
+    [`ports: [80, 443], ${HTTP}`, 'partial', true],
+    [`ports: [80, 443], ${CONFIGURED}`, 'unreachable', false],
+    [CONFIGURED, 'unreachable', false],
+  ])('with %s is %s, and its clients prevent a move: %s', (keys, state, isAnswering) => {
+    const pair = started(keys, SERVED);
+    pair.run(30, PORT_80_CLOSED);
+    expect(pair.known('beta')).toMatchObject({ finding: { state }, facts: { failingOn: 'alpha', isAnswering } });
+  });
+
+  test('does without the closed port through a quiet night, a restart and a move, until that port answers again', () => {
+    const pair = started(HTTP, SERVED);
+    pair.run(20, PORT_80_CLOSED);
+    pair.run(30, BLOCKED);
+    pair.restart('beta');
+    pair.run(5, BLOCKED);
+    pair.moveTo('beta');
+    pair.run(30, BLOCKED);
+    expect(pair.known('beta').facts).toMatchObject({ failedOn: [], servedOn: 'beta' });
+    pair.run(15, { readings: [SERVED] });
+    pair.run(15, BLOCKED);
+    expect(pair.known('beta').facts.failingOn).toBe('beta');
+  });
+});
+
+describe('an observer that is shut out', () => {
+  /** Refuses the observer and some strangers for a while, and returns the node on which the package then fails. */
+  function refuse(pair: StagePair, port: Reading = {}): string | null {
+    pair.run(15, { readings: [{ ...MANY_FAIL, ...port }], observer: 'blocked' });
+    return pair.known('beta').facts.failingOn;
+  }
+
+  test.each<[string, Reading]>([
+    [TCP, {}],
+    [HTTP, {}],
+    [DNS, { ...UDP, hasProgress: false }],
+  ])('with %s is no witness until it connects again', (keys, port) => {
+    const pair = started(keys, { ...SERVED, ...port });
+    expect(refuse(pair, port)).toBe('alpha');
+    pair.run(1, { readings: [{ ...SERVED, ...port }], observer: 'blocked' });
+    expect([refuse(pair, port), refuse(pair, port)]).toEqual([null, null]);
+    pair.run(15);
+    expect(refuse(pair, port)).toBe('alpha');
+  });
+
+  function shutOut(): StagePair {
+    const pair = started(HTTP, SERVED);
+    pair.run(90);
+    pair.run(15, { observer: 'blocked' });
+    pair.run(1, { readings: [SERVED], observer: 'blocked' });
+    pair.run(3, { observer: 'blocked' });
+    return pair;
+  }
+
+  test.each<[string, (pair: StagePair) => void]>([
+    ['the first strangers', () => undefined],
+    ['a restart of the active node', (pair) => pair.restart('alpha')],
+    ['a restart of the observer', (pair) => pair.restart('beta')],
+    ['a move', (pair) => pair.moveTo('beta')],
+  ])('is known by its repeated check, and confirms nothing after %s', (_, change) => {
+    const pair = shutOut();
+    change(pair);
+    expect([refuse(pair), verdictOn(pair, 'beta')]).toEqual([null, 'doubtful clients no-reply']);
+  });
+
+  test('is known by the first client after the move that it has caused', () => {
+    const pair = started(TCP, SERVED);
+    expect(refuse(pair)).toBe('alpha');
+    pair.moveTo('beta');
+    pair.run(1, { readings: [SERVED], observer: 'blocked' });
+    expect(refuse(pair)).toBeNull();
+  });
+
+  test('does not hide a lost route', () => {
+    const pair = shutOut();
+    pair.run(15, { ping: false, observer: 'blocked' });
+    expect(pair.known('beta').facts.failingOn).toBe('alpha');
+  });
+
+  test('does not hide that a move has lost a busy port', () => {
+    const pair = shutOut();
+    pair.run(10, { readings: [SERVED], observer: 'blocked' });
+    pair.moveTo('beta');
+    expect(refuse(pair)).toBe('beta');
+  });
+
+  test.each<[string, Conditions]>([
+    ['only the health URL is refused', { readings: [SERVED], observer: 'refused' }],
+    ['only established connections work', { readings: [PROGRESS], observer: 'blocked' }],
+  ])('is not assumed if %s', (_, conditions) => {
+    const pair = started(HTTP, SERVED);
+    pair.run(30, conditions);
+    expect(refuse(pair)).toBe('alpha');
+  });
+});
+
+test.each<[string, number, number, Conditions, boolean]>([
+  ['one answered client', 1, 15, BLOCKED, true],
+  ['steady service', 8, 15, BLOCKED, false],
+  ['a whole movesWindow', 1, 60, BLOCKED, false],
+  ['a lost route', 1, 15, { ping: false, observer: 'blocked' }, false],
+])('whether a move that did not help prevents the next after %s', (_, served, idle, conditions, isRecurring) => {
+  const pair = started(`${TCP}, movesWindow: 1m`, SERVED);
+  pair.run(10, BLOCKED);
+  pair.moveTo('beta');
+  pair.run(15, BLOCKED);
+  pair.run(served, { readings: [SERVED] });
+  pair.run(idle);
+  pair.run(15, conditions);
+  expect(pair.known('beta').facts).toMatchObject({ failingOn: 'beta', failedOn: ['beta'], isRecurring });
+});
+
 describe('after a move', () => {
   test.each<[string, Conditions, string[]]>([
     ['a port serves again', { readings: [SERVED] }, []],
     ['a port is idle', { readings: [{}] }, []],
     ['DNAT serves a port', { readings: [{ ...SERVED, isListening: false }] }, []],
     ['a port has no listener', { readings: [{ isListening: false }] }, ['no-listener']],
-    ['a port is blocked', { readings: [MANY_FAIL] }, ['no-reply']],
+    ['a port is blocked', BLOCKED, ['no-reply']],
+    ['a port refuses only strangers', { readings: [MANY_FAIL] }, []],
     ['the router still sends to the old node', { readings: [{}], ping: false }, ['no-attempts']],
   ])('%s', (_, conditions, faults) => {
     const pair = started('', SERVED);
@@ -355,7 +523,6 @@ test('a standby node shows the counts, and the active node knows which listeners
     replies: 0,
     answered: 0,
     hasProgress: false,
-    waitingClients: 0,
     isListening: false,
   };
   pair.deliver('beta', { kind: 'clients-counted', isCounting: true, ports: [reading] });

@@ -53,7 +53,7 @@ const NICENESS = -10;
 const WAIT = { timeout: 60_000, interval: 500 };
 /** The sources of a SYN flood. The nodes send their replies to the router, which has no route for them. */
 const FORGED = { 4: { start: '198.18.', net: '198.18.0.0/16' }, 6: { start: '2001:db8::', net: '2001:db8::/64' } };
-const PROTOCOLS = { nginx: 'http', dnsmasq: 'dns', unbound: 'dns', redis: 'redis' } as const;
+const PROTOCOLS = { nginx: 'http', dnsmasq: 'dns', unbound: 'dns', redis: 'redis', openvpn: null } as const;
 
 async function buildNetwork(lab: NamespacesLab): Promise<void> {
   const prefixes = (host: number): string[] => [`${addressOf(4, host)}/24`, `${addressOf(6, host)}/64`];
@@ -90,11 +90,11 @@ function packageOf({ service, check, ports, clients }: Row, site: Site): object 
     dns: { dns: 'example.lan', server: endpoint },
     redis: { tcp: endpoint },
   };
-  const addresses = new Set(clients.map(({ address = 'first' }) => site.addresses[address]));
+  const addresses = new Set([site.addresses.first, ...clients.map(({ address = 'first' }) => site.addresses[address])]);
   return {
     nodes: [...NODES],
     resources: [...addresses].map((address) => ({ address, net: 'public' })),
-    ...(check !== 'none' && { checks: [check === 'tcp' ? { tcp: endpoint } : checks[protocol]] }),
+    ...(check !== 'none' && { checks: [check === 'tcp' ? { tcp: endpoint } : checks[protocol!]] }),
     ...(ports && { ports: ports.map((port) => `${site.ports[port]}/${site.transport}`) }),
   };
 }
@@ -102,13 +102,13 @@ function packageOf({ service, check, ports, clients }: Row, site: Site): object 
 /** Returns the clients of each group. The clients of one address and port all have different source addresses. */
 function clientsOf(row: Row, site: Site): Client[][] {
   let next = 0;
-  return row.clients.map(({ habit, count, address = 'first', port = 'main', path = '/' }) =>
+  return row.clients.map(({ habit, count, address = 'first', port = 'main', path }) =>
     Array.from({ length: count }, () => {
       const host = site.addresses[address];
       const family = isIPv6(host) ? 6 : 4;
       const source = addressOf(family, HOSTS.clients[next % HOSTS.clients.length]!);
       const from = habit === 'flood' ? FORGED[family].start : source;
-      const protocol = PROTOCOLS[row.service];
+      const protocol = PROTOCOLS[row.service]!;
       return { id: `${site.name}/${next++}`, protocol, habit, from, host, port: site.ports[port], path };
     }),
   );

@@ -1,7 +1,7 @@
 /** The outages and the harmless changes. Each package starts on alpha, with a server on both nodes. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
-import { fail2ban, type Service } from './servers.js';
+import { fail2ban, openvpnClient, type Service } from './servers.js';
 import { addressOf, HOSTS, match, NODES, type Site } from './site.js';
 import type { Client } from './traffic.js';
 
@@ -29,6 +29,8 @@ export interface Row {
   clients: ClientGroup[];
   prepare?: (site: Site) => unknown;
   change: (site: Site) => unknown;
+  /** The change shuts the standby out, so it looks like an outage until the next client is answered. */
+  mayMoveOnce?: true;
   /** CI runs these rows. They need only nginx and dnsmasq. */
   isInCi?: true;
 }
@@ -46,6 +48,8 @@ const IDLE: ClientGroup[] = [
   { ...SERVED, only: 'before' },
   { habit: 'silent', count: 1 },
 ];
+const QUIET: ClientGroup = { habit: 'rare', count: 1 };
+const STRANGERS: ClientGroup = { ...CUT_OFF, only: 'after' };
 const FLOOD: ClientGroup = { habit: 'flood', count: 1, only: 'after' };
 const INTRUDER: ClientGroup = { habit: 'requests', count: 1, path: '/wp-login.php', fails: true };
 
@@ -73,6 +77,48 @@ async function scan(site: Site): Promise<void> {
   const target = [...(site.family === 6 ? ['-6'] : []), site.addresses.first];
   const output = await site.run('client', 'nmap', '-sS', '-sU', '-pT:1-8999,U:1-200', ...limits, ...target);
   expect(output).toMatch(new RegExp(`${site.ports.main}/tcp +open`));
+}
+
+async function refuse(site: Site, hosts: number[], port = site.ports.main): Promise<void> {
+  const sources = match('saddr', ...hosts.map((host) => addressOf(site.family, host)));
+  for (const node of NODES) await site.filter(node, 'input', `${sources} ${site.requests(site.addresses.first, port)}`);
+}
+
+/** Returns a row in which the standby is admitted, and one in which it is not. Only the first client is admitted in both. */
+function withAndWithoutStandby(row: Omit<Row, 'change'>, port: keyof Site['ports'] = 'main'): Row[] {
+  const others = HOSTS.clients.slice(1);
+  return [
+    { ...row, title: `${row.title}, but admits the standby`, change: (site) => refuse(site, others, site.ports[port]) },
+    {
+      ...row,
+      title: `${row.title}, and the standby too`,
+      change: (site) => refuse(site, [...others, HOSTS.alpha, HOSTS.beta], site.ports[port]),
+      mayMoveOnce: true,
+    },
+  ];
+}
+
+/** The new server ignores the sessions of three clients until they time out and connect again. */
+function vpnRow(title: string, replaceServer: (site: Site) => Promise<unknown>): Row {
+  const hosts = HOSTS.clients.slice(0, 3);
+  const connections = (site: Site): number =>
+    readFileSync(`${site.settingsOn('alpha').folder}/clients.log`, 'utf8').split('Sequence Completed').length - 1;
+  return {
+    title,
+    service: 'openvpn',
+    check: 'none',
+    ports: ['main'],
+    clients: [],
+    prepare: (site) => {
+      for (const from of hosts.map((host) => addressOf(site.family, host)))
+        site.spawn('client', from, openvpnClient(site.settingsOn('alpha'), from, site.addresses.first));
+    },
+    change: async (site) => {
+      expect(connections(site)).toBe(hosts.length);
+      await replaceServer(site);
+      await vi.waitFor(() => expect(connections(site)).toBe(2 * hosts.length), { timeout: 40_000, interval: 1000 });
+    },
+  };
 }
 
 export const OUTAGES: Outage[] = [
@@ -132,13 +178,13 @@ export const OUTAGES: Outage[] = [
     isInCi: true,
   },
   {
-    title: 'a declared port without a check loses its server',
+    title: 'a declared port loses its server, and another is answered',
     service: 'nginx',
     ports: ['main', 'extra'],
     hasExtraServer: true,
     clients: [SERVED, { ...CUT_OFF, port: 'extra' }],
     change: (site) => site.kill('alpha', site.ports.extra),
-    outcome: 'beta',
+    outcome: 'critical',
   },
   {
     title: 'a stale NAT rule sends the clients to a closed port',
@@ -229,7 +275,55 @@ export const OUTAGES: Outage[] = [
   },
 ];
 
+const QUIET_SERVICES: Row[] = [
+  ...(['nginx', 'redis', 'dnsmasq'] as const).flatMap((service) =>
+    withAndWithoutStandby({
+      title: `the allow-list of a quiet ${service} refuses strangers`,
+      service,
+      clients: [QUIET, STRANGERS],
+    }),
+  ),
+  ...withAndWithoutStandby(
+    {
+      title: 'the retired port of a quiet site refuses its clients',
+      service: 'nginx',
+      check: 'health-port',
+      hasExtraServer: true,
+      clients: [QUIET, { ...CUT_OFF, port: 'extra' }],
+    },
+    'extra',
+  ),
+  {
+    title: 'the upstream server of a quiet dnsmasq dies',
+    service: 'dnsmasq',
+    clients: [QUIET, { ...CUT_OFF, path: 'www.example.org' }],
+    prepare: async (site) => {
+      for (const node of NODES) {
+        await site.serve(node, { port: site.ports.extra, extra: 'host-record=www.example.org,192.0.2.2' });
+        await site.serve(node, { extra: `server=${site.loopback}#${site.ports.extra}\ncache-size=0` });
+      }
+    },
+    change: (site) => Promise.all(NODES.map((node) => site.kill(node, site.ports.extra))),
+  },
+  vpnRow('OpenVPN is restarted', (site) => site.serve('alpha')),
+  vpnRow('OpenVPN is moved', async (site) => {
+    expect(await site.lab.runCommand('alpha', ['package', 'move', site.name, '--to', 'beta'])).toMatchObject({
+      code: 0,
+    });
+  }),
+];
+
 export const HARMLESS_CHANGES: Row[] = [
+  ...QUIET_SERVICES,
+  {
+    title: 'the port of the check is closed on a site that is busy on another',
+    service: 'nginx',
+    check: 'health-port',
+    hasExtraServer: true,
+    clients: [SESSION, { ...CUT_OFF, port: 'extra' }],
+    change: (site) => refuse(site, [...HOSTS.clients, HOSTS.alpha, HOSTS.beta], site.ports.extra),
+    isInCi: true,
+  },
   { title: 'a port scan', service: 'nginx', clients: IDLE, change: scan },
   { title: 'a SYN flood of a busy service', service: 'nginx', clients: [...BUSY, FLOOD], change: nothing },
   { title: 'a SYN flood of an idle service', service: 'redis', clients: [...IDLE, FLOOD], change: nothing },

@@ -1,8 +1,9 @@
-/** Configures the real servers of the table. Each reads and writes files only in the folder that it is given. */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+/** Configures the real servers of the table. They read and write files only in the lab's folders. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 
-export type Service = 'nginx' | 'dnsmasq' | 'unbound' | 'redis';
+export type Service = 'nginx' | 'dnsmasq' | 'unbound' | 'redis' | 'openvpn';
 
 export interface ServerSettings {
   folder: string;
@@ -37,9 +38,9 @@ function nginx({ folder, port, listen = WILDCARDS }: ServerSettings): string[] {
   return ['nginx', '-e', 'stderr', '-c', write(folder, 'nginx.conf', text)];
 }
 
-function dnsmasq({ folder, port, listen }: ServerSettings): string[] {
+function dnsmasq({ folder, port, listen, extra = '' }: ServerSettings): string[] {
   const binding = listen ? ['bind-interfaces', `listen-address=${listen.join()}`] : [];
-  const lines = [`port=${port}`, 'no-resolv', 'no-hosts', 'host-record=example.lan,192.0.2.1', ...binding];
+  const lines = [`port=${port}`, 'no-resolv', 'no-hosts', 'host-record=example.lan,192.0.2.1', ...binding, extra];
   return ['dnsmasq', '--no-daemon', `--conf-file=${write(folder, 'dnsmasq.conf', lines.join('\n'))}`];
 }
 
@@ -66,8 +67,36 @@ function redis({ folder, port, listen = WILDCARDS }: ServerSettings): string[] {
   return ['redis-server', write(folder, 'redis.conf', lines.join('\n'))];
 }
 
+/** The servers and clients share one certificate. Their tunnels get no addresses, and carry only keepalive messages. */
+function openvpnPeer(folder: string): string[] {
+  const [key, cert] = [`${folder}/../../vpn.key`, `${folder}/../../vpn.crt`];
+  mkdirSync(folder, { recursive: true });
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=vpn'.split(' ');
+  if (!existsSync(cert)) execFileSync('openssl', [...request, '-keyout', key, '-out', cert], { stdio: 'ignore' });
+  return [
+    ...'openvpn --dev tun --ifconfig-noexec --route-noexec'.split(' '),
+    '--ca',
+    cert,
+    '--cert',
+    cert,
+    '--key',
+    key,
+  ];
+}
+
+function openvpn({ folder, port }: ServerSettings): string[] {
+  const options = '--server 10.9.0.0 255.255.255.0 --proto udp6 --multihome --dh none --duplicate-cn --keepalive 1 15';
+  return [...openvpnPeer(folder), ...options.split(' '), '--port', `${port}`];
+}
+
+/** All clients append to the log `clients.log`. */
+export function openvpnClient({ folder, port }: ServerSettings, from: string, to: string): string[] {
+  const options = `--client --local ${from} --lport 0 --remote ${to} ${port} --connect-retry 1 1 --server-poll-timeout 3`;
+  return [...openvpnPeer(folder), ...options.split(' '), '--log-append', `${folder}/clients.log`];
+}
+
 /** Each function writes the server's configuration, and returns the command that runs it in the foreground. */
-export const SERVERS = { nginx, dnsmasq, unbound, redis } satisfies Record<Service, unknown>;
+export const SERVERS = { nginx, dnsmasq, unbound, redis, openvpn } satisfies Record<Service, unknown>;
 
 /** Bans the clients that search this nginx for login pages, with the filter and the action that fail2ban ships. */
 export function fail2ban({ folder, port }: ServerSettings): string[] {

@@ -44,7 +44,7 @@ export class Site {
       otherFamily: addressOf(family === 4 ? 6 : 4, 100 + index),
     };
     this.ports = { main: 8000 + index, extra: 9000 + index };
-    this.transport = service === 'dnsmasq' || service === 'unbound' ? 'udp' : 'tcp';
+    this.transport = service === 'nginx' || service === 'redis' ? 'tcp' : 'udp';
     this.loopback = family === 4 ? '127.0.0.1' : '::1';
   }
 

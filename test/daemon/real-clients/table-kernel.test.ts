@@ -13,7 +13,15 @@ const WATCH_MS = { ci: 18_000, release: 25_000 };
 /** No row has clients on more ports, so a scan must not add any. */
 const PORTS_MAX = 2;
 const CI_TOOLS = ['sbin/nginx', 'sbin/dnsmasq'];
-const ALL_TOOLS = [...CI_TOOLS, 'sbin/unbound', 'bin/redis-server', 'bin/fail2ban-server', 'bin/nmap', 'bin/socat'];
+const ALL_TOOLS = [
+  ...CI_TOOLS,
+  'sbin/unbound',
+  'bin/redis-server',
+  'bin/fail2ban-server',
+  'bin/nmap',
+  'bin/socat',
+  'sbin/openvpn',
+];
 
 /** Asserts that the package worked before the change, and that the change had its intended effect. */
 function expectCaseReached({ error, samples, groups, filteredPackets, story }: Observation): void {
@@ -45,10 +53,15 @@ function expectOutageNoticed({ outcome }: Outage, { changedAt, samples, groups, 
   else expect(moves.length, story).toBeLessThanOrEqual({ alpha: 2, critical: 1, warning: 0 }[outcome]);
 }
 
-function expectNoHarm({ samples, groups, moves, story }: Observation): void {
-  expect(moves, story).toEqual([]);
-  const pages = samples.filter(({ severity }) => severity === 'critical');
-  expect(pages, story).toEqual([]);
+function expectNoHarm({ mayMoveOnce }: Row, { samples, groups, moves, story }: Observation): void {
+  const allowed = mayMoveOnce ? 1 : 0;
+  expect(moves.filter((cause) => cause !== 'operator').length, story).toBeLessThanOrEqual(allowed);
+  for (const node of NODES) {
+    const isCritical = samples.filter((it) => it.node === node).map(({ severity }) => severity === 'critical');
+    const pages = isCritical.filter((it, i) => it && !isCritical[i - 1]);
+    expect(pages.length, story).toBeLessThanOrEqual(allowed);
+    expect(isCritical.at(-1), story).toBe(false);
+  }
   const failures = groups.flatMap(({ fails, attempts }) => (fails ? [] : attempts.filter(({ error }) => error)));
   expect(failures, story).toEqual([]);
   expect(Math.max(...samples.map(({ portCount }) => portCount)), story).toBeLessThanOrEqual(PORTS_MAX);
@@ -70,7 +83,7 @@ function describeRows(title: string, rows: readonly (Row | Outage)[], family: Fa
         const observation = observations.get(row)!;
         expectCaseReached(observation);
         if ('outcome' in row) expectOutageNoticed(row, observation);
-        else expectNoHarm(observation);
+        else expectNoHarm(row, observation);
       });
   });
 }

@@ -12,16 +12,18 @@ export interface Client {
   protocol: 'http' | 'redis' | 'dns';
   /**
    * - `requests` makes one request each second, from a new socket.
+   * - `rare` does so every twelve seconds, which is longer than baton remembers an answer.
    * - `session` makes one request each second, on one connection.
    * - `silent` uses one connection when it starts, and again when it stops.
    * - `syslog` sends datagrams, and expects no answer.
    * - `flood` sends SYNs from random addresses that begin with `from`, and completes no handshake.
    */
-  habit: 'requests' | 'session' | 'silent' | 'syslog' | 'flood';
+  habit: 'requests' | 'rare' | 'session' | 'silent' | 'syslog' | 'flood';
   from: string;
   host: string;
   port: number;
-  path: string;
+  /** The path of an HTTP request, or the name in a DNS query. */
+  path: string | undefined;
 }
 
 export type Order = { start: Client } | { stop: string };
@@ -34,6 +36,7 @@ export interface Attempt {
 }
 
 const INTERVAL_MS = 1000;
+const RARE_INTERVAL_MS = 12_000;
 const TIMEOUT_MS = 3000;
 /** This makes 200 SYNs per second. */
 const FLOOD = { intervalMs: 50, size: 10 };
@@ -56,7 +59,7 @@ function open({ host, port, from }: Client): Socket {
   return connect({ host, port, localAddress: from }).on('error', ignore);
 }
 
-async function exchange(socket: Socket, { protocol, path }: Client): Promise<void> {
+async function exchange(socket: Socket, { protocol, path = '/' }: Client): Promise<void> {
   if (!socket.writable) throw new Error('the connection is closed');
   socket.write(protocol === 'redis' ? 'PING\r\n' : `HEAD ${path} HTTP/1.1\r\nHost: example.lan\r\n\r\n`);
   const answer = String(await once(socket, 'data', { signal: AbortSignal.timeout(TIMEOUT_MS) }));
@@ -69,7 +72,7 @@ async function request(client: Client): Promise<void> {
     const resolver = new Resolver({ timeout: TIMEOUT_MS, tries: 1 });
     resolver.setLocalAddress(from);
     resolver.setServers([isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`]);
-    await resolver.resolve4('example.lan');
+    await resolver.resolve4(path ?? 'example.lan');
   } else if (protocol === 'http') {
     const options = { host, port, path, localAddress: from, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
     await once(get(options, (response) => response.on('error', ignore).resume()).on('error', ignore), 'response');
@@ -90,10 +93,11 @@ function sendForgedSyns(client: Client): void {
 async function run(client: Client, signal: AbortSignal): Promise<void> {
   const { id, habit, from, host, port } = client;
   const repeat = async (intervalMs: number, act: () => void): Promise<void> => {
-    for (await sleep(randomInt(intervalMs)); !signal.aborted; await sleep(intervalMs)) act();
+    for (await sleep(randomInt(Math.min(intervalMs, INTERVAL_MS))); !signal.aborted; await sleep(intervalMs)) act();
   };
   if (habit === 'flood') return repeat(FLOOD.intervalMs, () => sendForgedSyns(client));
   if (habit === 'requests') return repeat(INTERVAL_MS, () => record(id, request(client)));
+  if (habit === 'rare') return repeat(RARE_INTERVAL_MS, () => record(id, request(client)));
   if (habit === 'syslog') {
     const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4').bind(0, from);
     return repeat(INTERVAL_MS, () => socket.send('<14>well', port, host, ignore));

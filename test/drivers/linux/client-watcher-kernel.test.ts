@@ -33,11 +33,11 @@ interface Case {
   habit?: Client['habit'];
   isRequested?: false;
   /** Counts are compared as booleans. It is null if the port must not be reported. */
-  wanted: Partial<Record<keyof PortReading, boolean | number>> | null;
+  wanted: Partial<Record<keyof PortReading, boolean>> | null;
 }
 
-const SERVED = { attempts: true, replies: true, answered: true, waitingClients: 0 };
-const SILENT = { attempts: true, replies: false, answered: false, hasProgress: false, waitingClients: 3 };
+const SERVED = { attempts: true, replies: true, answered: true };
+const SILENT = { attempts: true, replies: false, answered: false, hasProgress: false };
 const UNUSED = { attempts: false, replies: false, answered: false, hasProgress: false };
 const CASES: Case[] = [
   { title: 'a TCP service', wanted: { ...SERVED, hasProgress: true, isListening: true } },
@@ -45,7 +45,6 @@ const CASES: Case[] = [
   { title: 'a published container port', server: 'container', wanted: { ...SERVED, isListening: false } },
   { title: 'a blocked port', firewall: 'drop', wanted: { ...SILENT, isListening: true } },
   { title: 'a rejected port', firewall: 'reject with tcp reset', wanted: SILENT },
-  { title: 'a banned client', firewall: 'drop', from: [11], wanted: { ...SILENT, waitingClients: 1 } },
   { title: "a listener on the node's own address", server: 'node', wanted: { ...SILENT, isListening: false } },
   { title: 'lost answers', loss: 'drop', wanted: { ...SILENT, replies: true } },
   { title: 'another node as the only client', from: [HOST.peer], wanted: UNUSED },
@@ -157,7 +156,6 @@ function summarize(readings: PortReading[], port: ServicePort): Case['wanted'] {
     replies: sum(own, 'replies') > 0,
     answered: sum(own, 'answered') > 0,
     hasProgress: own.some(({ hasProgress }) => hasProgress),
-    waitingClients: own.at(-1)!.waitingClients,
     isListening: own.at(-1)!.isListening ?? -1,
   };
 }
@@ -235,7 +233,7 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     expect(elementsOf('attempts')).toBeLessThan(CASES.length);
     expect(elementsOf('waiting')).toBeLessThan(single.length / 2);
     const readings = await read(2);
-    expect(summarize(readings, idle)).toMatchObject({ attempts: true, answered: false, waitingClients: 0 });
+    expect(summarize(readings, idle)).toMatchObject({ attempts: true, answered: false });
     expect(readings.filter(({ port }) => port < 8000)).toEqual([]);
     for (const port of portsOf('a TCP service')) expect(summarize(readings, port)).toMatchObject(SERVED);
   });

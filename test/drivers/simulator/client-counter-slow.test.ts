@@ -8,8 +8,8 @@ import { loadScenario } from '../../../src/simulation/load.js';
 
 const VIP = '10.77.0.100';
 const PORT = { address: VIP, protocol: 'tcp', port: 8080 } as const;
-const SERVED = { attempts: 2, replies: 2, answered: 2, hasProgress: true, waitingClients: 0, isListening: true };
-const DROPPED = { ...SERVED, replies: 0, answered: 0, hasProgress: false, waitingClients: 1 };
+const SERVED = { attempts: 2, replies: 2, answered: 2, hasProgress: true, isListening: true };
+const DROPPED = { ...SERVED, replies: 0, answered: 0, hasProgress: false };
 
 /** Returns what a counter on the node reports in the three seconds after the fault. */
 async function readingsOn(node: string, addresses: string[], fault?: string): Promise<PortReading[]> {
@@ -36,7 +36,7 @@ test.each([
   ['deny-health-url alpha', SERVED],
   ['block-port alpha 8081', SERVED],
   ['block-port alpha 8080 10.77.0.101', SERVED],
-  [`syn-flood router ${VIP}`, { ...SERVED, attempts: 22, replies: 22, waitingClients: 1 }],
+  [`syn-flood router ${VIP}`, { ...SERVED, attempts: 22, replies: 22 }],
   ['block-port alpha 8080', DROPPED],
   ['ban-client alpha router', DROPPED],
   ['unbind-service alpha', { ...DROPPED, isListening: false }],

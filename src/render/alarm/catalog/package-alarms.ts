@@ -62,7 +62,7 @@ export const PACKAGE_ALARMS = {
     news: ['{package} fails a reachability probe', '{package} has stopped failing its probes'],
     scope: 'cluster',
     meaning:
-      'The package is running, but its clients get no answer, nothing answers on its address, or a configured outside check fails. If the alarm says that the package may be unreachable, a probe or a few clients fail, and nothing proves a fault of the service.',
+      'The package is running, but its clients get no answer, nothing answers on its address, or a configured outside check fails. If the alarm says that the package may be unreachable, a probe or some clients fail, and nothing proves a fault of the service.',
     effect: 'Clients that use the same port, or take the same path as the probe, cannot reach the package.',
     action:
       "Check that the service listens on the virtual IP, the firewall of the active node, and the router's route and neighbor entry for the virtual IP. To try another node, run `baton package move PACKAGE`. If the probe was blocked on purpose, set `reachability: false` for the package.",

@@ -1,0 +1,52 @@
+/** Decides whether an address still answers the clients of its service while one of its ports fails. */
+import { WINDOW_MS } from './client-counts.js';
+import type { Ms } from '../input.js';
+import type { ProbedPackage } from './plan.js';
+import { isDecisive, type PortState } from './port-state.js';
+
+/** The usual ports of remote administration and monitoring, which answer on every address of a host. */
+const HOST_PORTS: ReadonlySet<number> = new Set(
+  Object.values({
+    ssh: [22, 2222],
+    snmp: [161],
+    monit: [2812],
+    munin: [4949],
+    icingaAndNrpe: [5665, 5666],
+    checkmk: [6556],
+    batonConsole: [7780],
+    haproxyStatistics: [1936, 8404, 8405],
+    cockpit: [9090],
+    prometheusExporters: [9100, 9101, 9104, 9113, 9115, 9117, 9119, 9121, 9127, 9153, 9167, 9187, 9256, 9273, 9617],
+    zabbix: [10_050],
+    netdata: [19_999],
+  }).flat(),
+);
+
+/** Leaves out the host's own ports, unless the package names them or has no others. */
+export function withoutHostPorts(ports: readonly PortState[]): readonly PortState[] {
+  const others = ports.filter(({ origin, port }) => origin !== 'observed' || !HOST_PORTS.has(port));
+  return others.length > 0 ? others : ports;
+}
+
+/** If the package has `ports`, only their clients count. */
+export function answeringAddresses({ pkg }: ProbedPackage, ports: readonly PortState[]): string[] {
+  return withoutHostPorts(ports)
+    .filter(({ origin }) => pkg.ports === undefined || origin === 'configured')
+    .filter(({ view }) => view?.verdict === 'fine' && view.isServed && !view.isSuspect)
+    .map(({ address }) => address);
+}
+
+/** The clients' word stands while the port stays closed, so that a quiet night does not move the package. */
+export function trackRetirement(port: PortState, answering: readonly string[], now: Ms): void {
+  const { view, failure, address } = port;
+  if (failure === null) port.isRetired &&= !view?.isServed;
+  // An earlier answer may date from before the failure.
+  else if (now - failure.since - failure.lagMs >= WINDOW_MS) port.isRetired ||= answering.includes(address);
+}
+
+/** Returns whether a fault of the port affects the package's state. The port of a check may have been closed on purpose. */
+export function affectsPackage(probed: ProbedPackage, port: PortState, answering: readonly string[]): boolean {
+  if (!isDecisive(probed, port)) return false;
+  if (port.origin === 'configured' || probed.pkg.reachability?.failover === true) return true;
+  return !port.isRetired && !answering.includes(port.address);
+}
