@@ -36,10 +36,11 @@ steps:
       answers: [10.77.0.100]
   - at: 8s
     fault: block-port alpha 8080
-    for: 15s
     expect:
       within: 15s
       holder: { web: beta }
+  - at: 24s
+    heal: block-port alpha 8080
   - at: 25s
     fault: service-off beta web
     expect:

@@ -27,6 +27,8 @@ export function weighDerivedProbes(context: ReachabilityContext, probed: ProbedP
     if (weighed === own.weighed) continue;
     own.weighed = weighed;
     own.weighedAt = now;
+    // An idle port is not judged until something changes, and would not ask the observers.
+    clients.dueAt = now;
     requestRound(context);
   }
 }

@@ -119,6 +119,13 @@ describe('an outage is proven within 15 seconds', () => {
   });
 });
 
+test('a lost route is proven although the service has long been idle', () => {
+  const pair = started(TCP, SERVED);
+  pair.run(120);
+  pair.run(15, { ping: false, observer: 'blocked' });
+  expect(pair.known('beta').facts.failingOn).toBe('alpha');
+});
+
 describe('baton must not act', () => {
   test.each<[string, string, Reading[], Conditions, string, string[]]>([
     ['an idle service', TCP, [SERVED], {}, 'reachable address-only', []],

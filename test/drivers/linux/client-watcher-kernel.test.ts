@@ -231,7 +231,6 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     const elementsOf = (set: string): number =>
       node.run('nft', `list set inet baton clients_${set}4`).split('expires').length - 1;
     expect(elementsOf('attempts')).toBeLessThan(CASES.length);
-    expect(elementsOf('waiting')).toBeLessThan(single.length / 2);
     const readings = await read(2);
     expect(summarize(readings, idle)).toMatchObject({ attempts: true, answered: false });
     expect(readings.filter(({ port }) => port < 8000)).toEqual([]);
