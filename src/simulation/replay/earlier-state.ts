@@ -30,6 +30,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };
+    if (known.clients === undefined) continue;
     for (const port of Object.values(known.clients.ports))
       fillMissing(port, newPort(port, port.origin, port.usedAt), 1);
     fillMissing(known.clients.summary, emptySummary());

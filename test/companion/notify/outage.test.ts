@@ -83,3 +83,16 @@ test.each([
   );
   expect(messages).toMatchObject([[{ event: 'package-down', state: 'raised' }], [], [{ state: 'over' }]]);
 });
+
+test('the outage of a closed port is over once clients are answered on another', () => {
+  const statuses = ['unreachable', 'reachable'].map((state) => {
+    const status = statusOf('alpha', 0, 0, { coordinator: 'alpha' });
+    Object.assign(status.packages[0]!, {
+      addresses: ['10.77.0.100'],
+      reachability: { state, code: 'clients', text: 'no reply', since: 0 },
+      ports: [{ ...PORT, state: 'failing', isDecisive: true }],
+    });
+    return status;
+  });
+  expect(messagesFor(...statuses)).toMatchObject([[{ event: 'package-down', state: 'raised' }], [{ state: 'over' }]]);
+});

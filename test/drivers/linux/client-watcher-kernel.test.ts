@@ -33,7 +33,7 @@ interface Case {
   habit?: Client['habit'];
   isRequested?: false;
   /** Counts are compared as booleans. It is null if the port must not be reported. */
-  wanted: Partial<Record<keyof PortReading, boolean>> | null;
+  wanted: Partial<Record<keyof PortReading, boolean | number>> | null;
 }
 
 const SERVED = { attempts: true, replies: true, answered: true };
