@@ -1,6 +1,12 @@
 import type { Action } from '../../core/action.js';
 import type { Input } from '../../core/input.js';
-import { compareVersions, formatStateVersion, type StateVersion } from '../../core/membership/cluster-state.js';
+import {
+  BLANK_VERSION,
+  compareVersions,
+  formatStateVersion,
+  isAfterForce,
+  type StateVersion,
+} from '../../core/membership/cluster-state.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker } from './fenced-nodes.js';
@@ -20,6 +26,7 @@ export class MonotonicEpochInvariant implements Invariant {
    */
   readonly #served = new Map<string, string>();
   readonly #newest = new Map<string, StateVersion>();
+  #forcedVersion = BLANK_VERSION;
 
   readonly #fenced: FencedNodeTracker;
 
@@ -36,7 +43,9 @@ export class MonotonicEpochInvariant implements Invariant {
    * Checks the package's epoch (the number of its assignment to a node) on each `package` event. That is enough,
    * because a node logs every change of a package's state.
    */
-  journalled({ event, node, package: name = '', to }: NodeEvent, machine: Node): void {
+  journalled({ event, node, package: name = '', to, cause }: NodeEvent, machine: Node): void {
+    const version = machine.state.membership.record.document?.version ?? BLANK_VERSION;
+    if (event === 'formed' && cause === 'forced') this.#forcedVersion = version;
     if (event !== 'package' || this.#facts.cluster.quorum === 'none') return;
     const { state, epoch } = machine.state.jobs[name] ?? { state: 'halted', epoch: null };
     if (epoch === null || state === 'halted') return;
@@ -55,6 +64,7 @@ export class MonotonicEpochInvariant implements Invariant {
         'S4',
         `${node} started a package under the outdated assignment ${key}, although the newer assignment ${formatStateVersion(newest)} had already been used`,
       );
-    else this.#newest.set(name, epoch);
+    // The epochs of a second quorum are discarded when it meets the forced nodes, so they outdate nothing.
+    else if (!isAfterForce(this.#forcedVersion, version)) this.#newest.set(name, epoch);
   }
 }

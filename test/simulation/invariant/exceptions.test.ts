@@ -287,7 +287,9 @@ describe('S4 epochs only increase', () => {
     const facts = new FakeFacts(file);
     const rule = new MonotonicEpochInvariant(facts);
     const become = (node: string, to: string, term: number): void => {
-      const machine = { state: { jobs: { web: { state: to, epoch: { term, revision: 1 } } } } };
+      const machine = {
+        state: { membership: { record: {} }, jobs: { web: { state: to, epoch: { term, revision: 1 } } } },
+      };
       rule.journalled(eventFrom(facts, node, { event: 'package', package: 'web', to }), machine as unknown as Node);
     };
     return { facts, rule, become };
