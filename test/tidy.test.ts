@@ -137,6 +137,7 @@ describe('layers', () => {
         'time.ts',
         'secret.ts',
         'address-label.ts',
+        'arbiter-location.ts',
         'routed.ts',
         'membership/lease-duration.ts',
         'wire/macvlan.ts',

@@ -431,9 +431,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'firewall-busy':
         return keepFirewallBusy(this.#wire, fault.node, labDirectory(this.#prefix));
       case 'drift':
-        throw new Error(
-          'clock drift is available only in the simulator, because all network namespaces share one clock',
-        );
+        throw new Error('clock drift is available only in the simulator, because network namespaces share one clock');
       case 'source-guard':
       case 'mtu':
       case 'drop-trunk':
@@ -453,6 +451,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'program-mount-held':
       case 'ifdown':
       case 'pause':
+      case 'snapshot':
+      case 'roll-back':
       case 'start':
         throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     }

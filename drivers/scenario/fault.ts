@@ -161,6 +161,10 @@ const FAULTS = {
    * clone off.
    */
   copy: [node],
+  /** Saves the daemon's memory and its stored state, as a snapshot of a virtual machine does. It works only in the simulator. */
+  snapshot: [node],
+  /** Resumes the daemon from the node's last `snapshot`. The kernel and the programs stay as they are. */
+  'roll-back': [node],
   /** Stops the daemon with SIGSTOP for the given time. The fault ends by itself. */
   'freeze-for': [node, requiredArg('forMs', parseDurationArg)],
   /** Delivers the given percentage of frames twice. */

@@ -109,7 +109,7 @@ const topology = z.strictObject({
   provider: providerSchema.optional(),
   /**
    * The client that runs etcd, or an equivalent register in the simulator. The configuration file refers to it by the
-   * client's address and port 2379.
+   * client's address and port 2379. In the simulator, it may also be a node.
    */
   arbiter: name.optional(),
   /**

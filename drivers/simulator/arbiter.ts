@@ -1,5 +1,5 @@
 /**
- * Simulates an etcd with a single key, running on a client host of the topology. It is a register with revisions that
+ * Simulates an etcd with a single key, running on a client or a node of the topology. It is a register with revisions that
  * is accessed over the network. Its data survives a restart of its process.
  */
 import type { Ms } from '../../src/core/input.js';
@@ -53,7 +53,11 @@ export class Arbiter {
   constructor(host: Host) {
     this.host = host;
     this.#random = host.random.stream('arbiter');
-    host.onUdp = (_, datagram) => this.#receive(datagram);
+    host.offerToArbiter = (datagram) => {
+      const isCall = datagram.port === ETCD_PORT && 'request' in (datagram.content as ArbiterCall | ArbiterReply);
+      if (isCall) this.#receive(datagram);
+      return isCall;
+    };
   }
 
   get record(): ArbiterRecord | null {
@@ -102,8 +106,8 @@ export class Arbiter {
     this.#replies.clear();
   }
 
-  #receive({ port, source, content }: Datagram): void {
-    if (port !== ETCD_PORT || !this.#runs) return;
+  #receive({ source, content }: Datagram): void {
+    if (!this.#runs) return;
     const { call, request, expectText } = content as ArbiterCall;
     const known = this.#replies.get(call);
     if (known) {

@@ -5,7 +5,7 @@
 import type { Action, ConfigFileAction, KernelNetworkChange } from '../../src/core/action.js';
 import { computeConfigChange } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import { arbiterHosts } from '../../src/config/rules/arbiter-hosts.js';
+import { arbiterHosts } from '../../src/core/arbiter-location.js';
 import type { Input, MoveListenerInput, Ms } from '../../src/core/input.js';
 import {
   CryptoCallRecorder,
@@ -99,6 +99,16 @@ interface Run {
   answers: Map<number, (answer: OperatorAnswer) => void>;
 }
 
+interface Snapshot {
+  /** The time on the daemon's clock. */
+  at: Ms;
+  incarnation: string;
+  seed: number;
+  cluster: Cluster;
+  state: Node['state'];
+  stored: string | null;
+}
+
 export class Daemon {
   readonly #options: DaemonOptions;
   readonly disk: SimulatedStateDisk;
@@ -106,6 +116,7 @@ export class Daemon {
   readonly #diskLine: DiskIoState = { busyIn: null };
   readonly #runDirectory: RunDirectory = {};
   #run: Run | null = null;
+  #snapshot: Snapshot | null = null;
   #runs = 0;
   #asked = 0;
   /** The number of kernel changes left until the injected kill takes effect. */
@@ -188,16 +199,41 @@ export class Daemon {
     this.#options.host.sim.clock.after(startMs, () => this.start());
   }
 
-  start(): void {
+  takeSnapshot(): void {
+    if (!this.#run) throw new Error(`a snapshot needs a running batond on ${this.host.name}`);
+    const { options, cluster, state } = this.#run.node;
+    const { incarnation, seed } = options;
+    this.#snapshot = {
+      at: this.now(),
+      incarnation,
+      seed,
+      cluster,
+      state: structuredClone(state),
+      stored: this.disk.text,
+    };
+  }
+
+  rollBack(): void {
+    if (!this.#snapshot)
+      throw new Error(`${this.host.name} has no snapshot; inject "snapshot ${this.host.name}" first`);
+    this.kill();
+    this.disk.restore(this.#snapshot.stored);
+    this.start(this.#snapshot);
+  }
+
+  /** Starts a new run, or resumes the run of a snapshot. */
+  start(resumed?: Snapshot): void {
     const { host, keys, settle, made } = this.#options;
     if (this.#run || !host.powered) return;
     if (this.#diskLost) for (const kept of [this.disk, this.files]) kept.lose();
     this.#diskLost = false;
-    const { cluster, file } = this.files.start();
+    const { cluster, file } = resumed
+      ? { cluster: resumed.cluster, file: resumed.state.change.file }
+      : this.files.start();
     this.#cluster = cluster;
     host.watchdog.timeoutMs = cluster.watchdog?.timeoutMs ?? Infinity;
     const random = host.sim.random.stream(`daemon ${this.#options.randomStreamName ?? host.name} ${this.#runs++}`);
-    const offsetMs = Math.floor(random.between(10_000, 1_000_000));
+    const offsetMs = resumed ? resumed.at - host.clock.now : Math.floor(random.between(10_000, 1_000_000));
     const driver = new SimulatorDriver({
       host,
       ...driverConfigFor(cluster, host.name),
@@ -216,25 +252,31 @@ export class Daemon {
       made,
     });
     const hex = (): string => (random.integer() >>> 0).toString(16).padStart(8, '0');
-    const incarnation = hex() + hex();
+    const incarnation = resumed?.incarnation ?? hex() + hex();
     const calls = this.#options.record ? new CryptoCallRecorder() : null;
     const { seal, cipher } = calls?.wrap(keys.ring) ?? keys.ring;
     keys.reloadKeys();
-    const seed = random.integer();
+    const seed = resumed?.seed ?? random.integer();
     const begun = { cluster, file, node: host.name, incarnation, keys: keys.ids, seed };
-    const node = new Node({ ...begun, seal, cipher, wording: ENGLISH, version: VERSION }, driver.now());
+    const node = new Node(
+      { ...begun, seal, cipher, wording: ENGLISH, version: VERSION },
+      driver.now(),
+      structuredClone(resumed?.state),
+    );
     this.#options.record?.({
       recording: RECORDING_FORMAT,
       version: packageVersion(),
       at: driver.now(),
       commonAt: host.sim.clock.now,
       ...begun,
-      state: null,
+      state: resumed?.state ?? null,
     });
     this.#run = { calls, driver, node, offsetMs, answers: new Map() };
     this.#ending = false;
     this.#changesLeft = Infinity;
-    driver.start((input) => this.#handleInput(input));
+    driver.start((input) => {
+      if (!resumed || input.kind !== 'started') this.#handleInput(input);
+    });
     host.sim.changed();
   }
 
@@ -383,6 +425,8 @@ export class Daemon {
   #handleAction(run: Run, action: Action): void {
     const { journal, host } = this.#options;
     if (action.kind === 'journal') journal(host.clock.toSimulationTime(action.entry.at - run.offsetMs), action.entry);
+    if (action.kind === 'journal' && action.entry.event === 'node-restored' && !this.#ending)
+      run.driver.later(APPLY_MS, () => this.#reExecute());
     if (action.kind === 'answer-operator') {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);
@@ -406,18 +450,18 @@ export class Daemon {
     }
     if (action.kind === 'take-draft') {
       this.files.isDraft = false;
-      return driver.later(APPLY_MS, () => this.#restartWithOtherConfig());
+      return driver.later(APPLY_MS, () => this.#reExecute());
     }
     const { file, restarts } = action;
     const cluster = this.files.clusterOf(file.id);
     driver.later(APPLY_MS, () => {
       this.files.recordRunningFile(file);
       if (!restarts) return this.#applyConfig(driver, cluster, file);
-      this.#restartWithOtherConfig();
+      this.#reExecute();
     });
   }
 
-  #restartWithOtherConfig(): void {
+  #reExecute(): void {
     this.#onExit = () => this.startSoon();
     this.#ending = true;
     this.#handleInput({ kind: 'stop-asked', how: 'restart' });

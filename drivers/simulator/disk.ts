@@ -82,6 +82,12 @@ export class SimulatedStateDisk {
     this.#damaged = other.#damaged;
   }
 
+  /** Puts back an earlier `text`. */
+  restore(text: string | null): void {
+    this.#text = text;
+    this.#damaged = false;
+  }
+
   /** Empties the state directory. */
   lose(): void {
     this.#text = null;

@@ -130,6 +130,8 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'freeze':
     case 'freeze-for':
     case 'pause':
+    case 'snapshot':
+    case 'roll-back':
     case 'start':
       return injectDaemonFault(getOrThrow(network.daemons, fault.node, 'node'), fault);
     case 'power-off':

@@ -86,6 +86,8 @@ export class Host {
   onSegment: (segment: Segment) => void = () => {};
   /** Called when a UDP datagram for an address of this host arrives on the given NIC. */
   onUdp: (nic: string, datagram: Datagram) => void = () => {};
+  /** Offers a datagram to the arbiter, if this host runs it. Returns whether the arbiter has taken it. */
+  offerToArbiter: (datagram: Datagram) => boolean = () => false;
   #nextIfindex = 2;
 
   constructor(sim: SimulationEnvironment, name: string, stuck = false) {
@@ -279,7 +281,8 @@ export class Host {
     if (frame.datagram) {
       const { destination, port } = frame.datagram;
       if (port === this.closedPort) return;
-      if (this.owns(destination) && this.gate.allowsAddress(destination)) this.onUdp(nic.name, frame.datagram);
+      if (this.owns(destination) && this.gate.allowsAddress(destination))
+        this.#deliverDatagram(nic.name, frame.datagram);
       return;
     }
     if (frame.packet) {
@@ -322,11 +325,19 @@ export class Host {
 
   /** Sends a datagram from an unbound socket, according to the routing table. */
   routeDatagram(destination: string, port: number, content: unknown): void {
+    if (this.owns(destination)) {
+      const local = { family: ipFamily(destination), source: destination, destination, port, content };
+      return this.#deliverDatagram('lo', local);
+    }
     const route = this.routes.lookup(destination);
     const source = route ? this.sourceOn(route.nic, destination) : null;
     if (!route || source === null) return;
     const datagram = { family: ipFamily(destination), source, destination, port, content };
     this.#sendDatagram(route.nic, route.gateway, datagram);
+  }
+
+  #deliverDatagram(nic: string, datagram: Datagram): void {
+    if (!this.offerToArbiter(datagram)) this.onUdp(nic, datagram);
   }
 
   #sendDatagram(nic: Nic, neighbour: string, datagram: Datagram): void {

@@ -9,7 +9,7 @@ import { floatingAddressStrings } from '../../src/core/takeover/floating-address
 import { usesGate } from '../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../route-text.js';
 import { addAddress } from './addresses.js';
-import { arbiterHosts } from '../../src/config/rules/arbiter-hosts.js';
+import { arbiterHosts } from '../../src/core/arbiter-location.js';
 import { Arbiter } from './arbiter.js';
 import { Bridge, connectBridgesWithTrunk, type Port } from './bridge.js';
 import type { Cable } from './cable.js';
@@ -60,7 +60,8 @@ export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (n
     createNode(network, scenario, clusterOf(name), name, n);
   for (const [name, plan] of Object.entries(topology.fences)) network.fences.set(name, new FenceDevice(network, plan));
   for (const [n, name] of Object.keys(topology.clients).entries()) createClient(network, scenario, name, n);
-  if (topology.arbiter !== undefined) network.arbiter = new Arbiter(clientOf(network, topology.arbiter).host);
+  if (topology.arbiter !== undefined)
+    network.arbiter = new Arbiter(network.hosts.get(topology.arbiter) ?? clientOf(network, topology.arbiter).host);
   if (Object.keys(topology.nodes).some((name) => hasDiskArbiter(clusterOf(name))))
     network.sharedDisk = new SharedDisk(network.sim);
   connectSerialLine(network, clusterOf);

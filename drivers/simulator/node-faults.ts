@@ -12,7 +12,20 @@ import type { HealFault } from './wire.js';
 
 export type DaemonFault = Extract<
   Fault,
-  { fault: 'kill' | 'kill-at' | 'restart' | 'slow-restart' | 'stop' | 'freeze' | 'freeze-for' | 'pause' | 'start' }
+  {
+    fault:
+      | 'kill'
+      | 'kill-at'
+      | 'restart'
+      | 'slow-restart'
+      | 'stop'
+      | 'freeze'
+      | 'freeze-for'
+      | 'pause'
+      | 'start'
+      | 'snapshot'
+      | 'roll-back';
+  }
 >;
 export type HostFault = Extract<
   Fault,
@@ -66,6 +79,12 @@ export function injectDaemonFault(daemon: Daemon, fault: DaemonFault): HealFault
       return null;
     case 'pause':
       daemon.pauseBefore(fault.before, fault.nth, fault.forMs);
+      return null;
+    case 'snapshot':
+      daemon.takeSnapshot();
+      return null;
+    case 'roll-back':
+      daemon.rollBack();
       return null;
     case 'freeze-for':
       daemon.host.sim.clock.after(fault.forMs, daemon.freeze());

@@ -47,6 +47,7 @@ export const EVENT_CATALOG = {
 
   // Nodes and heartbeats
   'node-started': { scope: 'node', fault: false, uses: ['uptime'], routine: true, about: 'own-node' },
+  'node-restored': { scope: 'node', fault: true, uses: ['console'], about: 'own-node' },
   'node-stopping': { scope: 'node', fault: false, uses: ['console'], about: 'own-node' },
   'peer-health': {
     scope: 'cluster',

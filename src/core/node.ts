@@ -241,7 +241,7 @@ export class Node {
     }
     if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched' || input.kind === 'clients-counted')
       return true;
-    if (input.kind !== 'datagram-received' || env.mail.length > 0) return false;
+    if (input.kind !== 'datagram-received' || env.mail.length > 0 || state.health.isRolledBack) return false;
     // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
     if (env.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
     // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.

@@ -122,7 +122,7 @@ class Daemon {
   #keys: readonly Uint8Array[];
   /**
    * The action to take once the engine thread has stopped: `exit`, or `re-exec` to re-execute the process for a
-   * configuration that it could not apply while running.
+   * configuration that it could not apply while running, or after a rollback of the machine.
    */
   #ending: 'exit' | 're-exec' | null = null;
   /** Whether a signal asked the daemon to stop, rather than to restart. */
@@ -265,6 +265,8 @@ class Daemon {
     };
     this.#journal.follow(() => pace.noteActivity());
     this.#journal.follow(({ to }) => to === 'alive' && this.#files.markTested());
+    // Rule P4
+    this.#journal.follow(({ event }) => event === 'node-restored' && void this.#stop('restart', 're-exec'));
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
     engine.onPeerService = (entry) => this.#journal.addToUptimeLog(entry);

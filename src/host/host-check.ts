@@ -22,6 +22,8 @@ import { findOwnNode } from './own-node.js';
 import { checkPackagePrograms } from './programs/program-readiness.js';
 import { askProviders } from './programs/provider-readiness.js';
 import { checkFilePermissions } from './trust/unsafe-files.js';
+import { checkColdStartNames } from './quorum/cold-start-names.js';
+import { checkTieBreakerLocation } from './quorum/tie-breaker-location.js';
 
 /** Also checks who can change the configuration file at `path` and the scripts that it names, calls the providers, and tries the gate. */
 export async function checkHostAndFiles(
@@ -53,7 +55,11 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     gate: [],
     networkFiles: checkNetworkConfigFiles(cluster, nics),
     macs: await checkMacChangeSupport(cluster, self, nics),
-    names: await checkDnsNames(cluster),
+    names: [
+      ...(await checkDnsNames(cluster)),
+      ...checkColdStartNames(cluster),
+      ...(await checkTieBreakerLocation(cluster)),
+    ],
     dnsServer: await checkDnsServer(cluster, self),
     programs: await checkPackagePrograms(cluster, self),
     commands: await checkConfiguredCommands(cluster, self),

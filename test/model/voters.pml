@@ -6,8 +6,9 @@
  *   spin -a [-DOPTION...] voters.pml && cc -O2 -DSAFETY -DBFS -DNOREDUCE -o pan pan.c && ./pan
  *   spin -t [-DOPTION...] voters.pml      prints the steps that lead to a violation
  *
- * ARBITER makes the third voter an arbiter. Each of the options NO_BOOT_RULE, NO_JOINT_CONSENSUS, VOTES_WHILE_UNLEASED
- * and FORCED_MINORITY must cause a violation. ONLY_SAFETY omits the second property, which may otherwise fail first.
+ * ARBITER makes the third voter an arbiter. Each of the options NO_BOOT_RULE, NO_JOINT_CONSENSUS, VOTES_WHILE_UNLEASED,
+ * NO_ROLLBACK_RULE and FORCED_MINORITY must cause a violation. ONLY_SAFETY omits the second property, which
+ * may otherwise fail first.
  */
 #define VOTERS 3
 #ifdef ARBITER
@@ -210,6 +211,22 @@ inline reboot(v) {
   restartDaemon(v); hasBooted[v] = v < NODES; unleased[v] = false; serves[v] = false
 }
 
+/*
+ * Rule P4. The node forgets the terms in which it has voted since it stored its cluster state, and then hears the other
+ * voters. No rule can make up for a forgotten cluster state.
+ */
+inline rollBack() {
+  d_step {
+    term[n] > stateTerm[n] ->
+    printf("%d is rolled back\n", n);
+    term[n] = stateTerm[n]; reboot(n);
+#ifndef NO_ROLLBACK_RULE
+    if :: term[a] > term[n] -> term[n] = term[a] :: else fi;
+    if :: term[b] > term[n] -> term[n] = term[b] :: else fi
+#endif
+  }
+}
+
 /* Rule P3. The operator tells the truth, so every node outside the set is off, and boots before its next step. */
 inline force(set) {
   d_step {
@@ -254,6 +271,7 @@ end:
   :: d_step { serves[n] && !unleased[n] -> printf("the lease of %d ends\n", n); serves[n] = false }
   :: d_step { printf("batond on %d restarts\n", n); restartDaemon(n) }
   :: d_step { printf("%d boots\n", n); reboot(n) }
+  :: rollBack()
   :: force(only(n) | only(a))
   :: force(only(n) | only(b))
 #ifdef FORCED_MINORITY

@@ -7,10 +7,11 @@ import { MutantBuilder } from './build.js';
 import { mixedVersions } from './mixed-versions.js';
 import { runExplorerProcess } from './trial.js';
 
+const STRATEGIES = [undefined, 'bystanders', 'role-transfer', 'patching', 'forced-quorum', 'snapshot-rollback'];
 const COUNT = repetitions(10);
 const WITHIN_MS = 60_000 * COUNT;
 
-test.skipIf(whyReleasesUnavailable()).each([undefined, 'bystanders', 'role-transfer', 'patching', 'forced-quorum'])(
+test.skipIf(whyReleasesUnavailable()).each(STRATEGIES)(
   'daemons of the last release and of this version violate no invariant together (strategy %s)',
   { timeout: WITHIN_MS },
   async (aim) => {

@@ -74,4 +74,42 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     aim: 'forced-quorum',
     seed: 3,
   },
+  {
+    name: 'starts-beside-peer',
+    plants: 'a node starts an exclusive package under an existing placement while an online peer holds it',
+    edits: [
+      {
+        file: 'src/core/takeover/serving-permission.ts',
+        find: '  if (awaitedRelease(context, name) !== null) return null;\n',
+        replace: '',
+      },
+    ],
+    caughtBy: ['S11', 'S14'],
+    aim: 'second-power-cut',
+    seed: 1,
+  },
+  {
+    name: 'tie-breaker-on-node-votes',
+    plants: 'a tie-breaker that runs on one of three or more nodes becomes a voter',
+    edits: [
+      {
+        file: 'src/core/membership/voters.ts',
+        find: "'object' && hasVotingArbiter(env.cluster)",
+        replace: "'object' && quorum.arbiter !== undefined",
+      },
+    ],
+    caughtBy: ['L1', 'L5'],
+    aim: 'tie-breaker-on-node',
+    seed: 4,
+  },
+  {
+    name: 'rollback-unnoticed',
+    plants: 'a node that was rolled back to a snapshot continues its run',
+    edits: [
+      { file: 'src/core/health/admission.ts', find: '  detectRollback(context, peer, heartbeat);\n', replace: '' },
+    ],
+    caughtBy: ['L1'],
+    aim: 'snapshot-rollback',
+    seed: 15,
+  },
 ];

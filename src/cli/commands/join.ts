@@ -26,6 +26,7 @@ import {
 import { createRemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { isKeepalivedRunning, startClusterAdvice } from '../setup/start-advice.js';
+import { retireTieBreaker } from '../setup/tie-breaker-retirement.js';
 
 const COPY_BY_HAND =
   'Without SSH, copy the configuration file and the key manually, and add this host to the file as "baton discover" prints it.';
@@ -127,6 +128,7 @@ export default class Join extends GenerateConfigCommand {
         starts,
         log,
       });
+      await retireTieBreaker(node, joined, self, log);
       return { ...draft, written: path, protection: await this.reportProtection(joined, self) };
     }
     installKey(cluster.key, key);
@@ -134,7 +136,10 @@ export default class Join extends GenerateConfigCommand {
     const done = this.writeOrPrint(draft, path);
     if (isNew) this.log(`Also updated the file on ${host}.`);
     this.log(`The cluster key of ${host} is now in ${cluster.key}.`);
-    if (await joinRunningCluster(node, { ...self, cluster: joined, starts }, log)) return done;
+    if (await joinRunningCluster(node, { ...self, cluster: joined, starts }, log)) {
+      await retireTieBreaker(node, joined, self, log);
+      return done;
+    }
     if (isNew && cluster.nodes.length > 1)
       this.log(
         `To copy it to the other nodes, run on each of them: baton join ${shellWord(host)}${flags.sudo ? ' --sudo' : ''}`,

@@ -22,8 +22,9 @@ import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type Rem
 import { enableService } from './service.js';
 import { APPLY_ADVICE, requireTieBreakerAddress } from './tie-breaker-config.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { readFileOrNull } from '../../host/host-files.js';
 
-const UNIT = 'baton-tie-breaker.service';
+export const TIE_BREAKER_UNIT = 'baton-tie-breaker.service';
 const WITHOUT_SSH =
   'Without SSH, run "baton arbiter credentials" on a node, and pass its output to "baton join - --tie-breaker" on this host.';
 
@@ -85,8 +86,8 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
   const started = options.credentials === undefined && hasSystemd();
   if (started) {
     // A running service is restarted only if it has to load new credentials.
-    enableService(UNIT, isChanged ? 'restart' : 'start');
-    log(`${UNIT} is enabled and started.`);
+    enableService(TIE_BREAKER_UNIT, isChanged ? 'restart' : 'start');
+    log(`${TIE_BREAKER_UNIT} is enabled and started.`);
   } else {
     const ownStateDir = options.credentials === undefined ? '/var/lib/baton-tie-breaker' : `${path}.state`;
     const stateDir = options.stateDir === DEFAULT_PATHS['state-dir'].preset ? ownStateDir : options.stateDir;
@@ -154,6 +155,11 @@ function presentCredentials(path: string): TieBreakerCredentials | null {
       throw new CommandFailure(`${error.message}\nIf no cluster needs that file, remove it and retry.`);
     return null;
   }
+}
+
+/** Returns whether the credentials of this host's service are known to belong to that cluster. */
+export function isServiceTieBreakerOf(cluster: string): boolean {
+  return parseCredentials(readFileOrNull(DEFAULT_CREDENTIALS_PATH) ?? '')?.cluster === cluster;
 }
 
 function assertSameCluster(present: TieBreakerCredentials, next: TieBreakerCredentials): void {

@@ -186,6 +186,18 @@ function isRetiredSenderAlive(
   return typeof heartbeat !== 'string' && isReplacedPeerDaemonStillAlive(state, node, sessionProof(env, heartbeat));
 }
 
+/**
+ * Rule P4: an echo of a number that this run has not sent proves that the machine was rolled back, or cloned with its
+ * memory. The echo names the run, so it has no effect on the next one, which the daemon begins when it sees the event.
+ */
+function detectRollback({ env, state, now, out }: HealthContext, peer: PeerState, heartbeat: Heartbeat): void {
+  const { echoed } = sessionProof(env, heartbeat);
+  if (echoed <= peer.sequence || state.isRolledBack) return;
+  state.isRolledBack = true;
+  const evidence = { by: peer.node, echoed, sent: peer.sequence };
+  out.push({ kind: 'journal', entry: { at: now, event: 'node-restored', cause: 'heard', evidence } });
+}
+
 function acceptHeartbeat(
   context: HealthContext,
   peer: PeerState,
@@ -195,6 +207,8 @@ function acceptHeartbeat(
   heartbeat: Heartbeat,
 ): void {
   const { env, state, now } = context;
+  detectRollback(context, peer, heartbeat);
+  if (state.isRolledBack) return;
   const isNewClaim = state.sessions[peer.node]?.claimed !== incarnation;
   const refused = admitPeerIncarnation(context, peer.node, incarnation, sessionProof(env, heartbeat));
   if (refused === 'unproven' && isNewClaim) sendSessionChallenge(context, peer, path);
@@ -245,7 +259,7 @@ function recordPathActivity(
   path.heardAt = now;
   path.silentFrom = now;
   const { sequence: echoed, agoMs } = heartbeat.echo;
-  const isOurs = heartbeat.accepted === env.incarnation && echoed > 0 && echoed <= peer.sequence;
+  const isOurs = heartbeat.accepted === env.incarnation && echoed > 0;
   if (isOurs) path.echoedAt = Math.max(path.echoedAt, now - agoMs);
   if (path.kind === 'private') recordHeartbeatOnPrivatePath(context, peer);
   if (path.state === 'down') updateHeartbeatPathHealth(context, path);

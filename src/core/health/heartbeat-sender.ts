@@ -71,6 +71,8 @@ export function sendHeartbeat(
   selection: PathSelection,
 ): void {
   const { env, state, now } = context;
+  // Rule P4: the next sequence numbers, which are nonces, have been used before.
+  if (state.isRolledBack) return;
   const asks = peer.health === 'suspect' && typeof selection === 'string';
   const chosen =
     typeof selection === 'object'

@@ -143,6 +143,8 @@ export interface HealthState {
   /** The MAC address from which each NIC of another node last polled. */
   macs: Record<NicKey, string>;
   sessions: Record<string, PeerSession>;
+  /** Set once a peer has proved that this daemon's memory is older than what it has sent (rule P4). */
+  isRolledBack?: true;
   /** The live clone that uses this node's name, or null if there is none. */
   double: { at: Ms; nic: string; mac: string; isSecond: boolean; defendedAt: Ms } | null;
   startedAt: Ms;

@@ -12,18 +12,21 @@ import { isQuorum } from './quorum.js';
 import { isArbiterReached } from './reachable-voters.js';
 import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
 import { eligibleNodeNames } from './voters.js';
+import { hasVotingArbiter } from '../arbiter-location.js';
 
 /** The content of `boot.json` in the run directory. */
 interface BootMark {
   format: 1;
   /** Whether this node has had a lease, or an operator has forced it, since its host booted. */
   hasJoined: boolean;
+  wasRolledBack?: true;
   /** While this node is a newcomer, the host's uptime when its first daemon started. */
   newcomerSinceUptimeMs?: Ms;
 }
 
-function saveBootMark({ state: { newcomer }, out }: MembershipContext, hasJoined: boolean): void {
+export function saveBootMark({ state: { newcomer, wasRolledBack }, out }: MembershipContext, hasJoined: boolean): void {
   const boot: BootMark = { format: 1, hasJoined, ...(newcomer && { newcomerSinceUptimeMs: newcomer.sinceUptimeMs }) };
+  if (wasRolledBack) boot.wasRolledBack = true;
   out.push({ kind: 'persist', record: { boot } });
 }
 
@@ -40,12 +43,14 @@ export function detectBoot(
   // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
   if (mark === null ? run !== null : mark.hasJoined === true) return;
   state.hasBooted = true;
+  if (mark?.wasRolledBack === true) state.wasRolledBack = true;
   if (mark === null) saveBootMark(context, false);
 }
 
 export function endBootWait(context: MembershipContext): void {
   if (!context.state.hasBooted) return;
   delete context.state.hasBooted;
+  delete context.state.wasRolledBack;
   saveBootMark(context, true);
 }
 
@@ -68,7 +73,10 @@ export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions,
   if (!state.hasBooted || env.cluster.nodes.length === 1) return [];
   const forced = nodesForcedWithoutThisNode(context, document);
   if (forced.length > 0) return forced;
-  const configured = [...eligibleNodeNames(env, document), ...(state.arbiter === null ? [] : [ARBITER_VOTER_NAME])];
+  const configured = [
+    ...eligibleNodeNames(env, document),
+    ...(hasVotingArbiter(env.cluster) ? [ARBITER_VOTER_NAME] : []),
+  ];
   const unheard = configured.filter((name) => !isHeard(context, name));
   const isOnlyVoter = isQuorum(document.voters, (voter) => voter === selfVoterKey(context));
   // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.

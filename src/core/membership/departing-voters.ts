@@ -23,7 +23,7 @@ import { answering, eligibleNodeNames, isDeparting, startVoterChangeIfPossible }
 /** A voter that has been missing for this long was not shut down together with the node that stops now. */
 const LONG_ABSENCE_MS: Ms = 600_000;
 
-/** The voters stay as they are if no remaining node runs a package, so that any majority can start the cluster again. */
+/** The voters stay as they are if no remaining node runs a package, so that their majority can start the cluster again. */
 export function borrowDepartingVotes(context: MembershipContext, election: CoordinatorState): void {
   const { env, state } = context;
   const { document } = state.record;

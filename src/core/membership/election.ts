@@ -24,6 +24,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { awaitsTermsAfterRollback, mustNotCampaignAfterRollback } from './rollback.js';
 
 const RETRY_BACKOFF_FACTOR = 1.5;
 
@@ -40,6 +41,7 @@ export function campaignIfDue(context: MembershipContextWithoutActions, isClone:
   // is right.
   if (document === null || document.alone === true || !isRecordOnDisk(state) || isClone) return;
   if (isWaitingForPeersAfterBoot(context, document) || votersAwaitedAfterBoot(context, document).length > 0) return;
+  if (mustNotCampaignAfterRollback(context)) return;
   state.tries++;
   const round = ++state.sequence;
   const candidacy = undecidedCandidacy(state);
@@ -104,6 +106,7 @@ function hasActiveCoordinator({ env, state, now }: MembershipContextWithoutActio
 
 export function handleVoteRequest(context: MembershipContext, node: string, message: VoteRequestMessage): void {
   const { state, now } = context;
+  if (awaitsTermsAfterRollback(context)) return;
   if (message.pre) return handlePreVoteRequest(context, node, message);
   const { term, version, storageId, round } = message;
   const candidate: Voter = { name: node, storageId };

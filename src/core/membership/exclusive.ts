@@ -10,7 +10,7 @@ import type { FenceWait } from '../reason.js';
 import type { Placement } from './cluster-state.js';
 import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 import { safeWaitForLeaseExpiryMs } from './lease-duration.js';
-import { FAR_FUTURE, type MembershipState } from './state.js';
+import { FAR_FUTURE, type MembershipPeer, type MembershipState } from './state.js';
 
 /**
  * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the
@@ -84,7 +84,7 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
   for (const { name: node } of env.cluster.nodes) {
     const peer = state.peers[node];
     const job = node === env.self.name ? env.jobs[name] : peer?.standing?.jobs[name];
-    const isHeard = node === env.self.name || peer?.health === 'alive' || peer?.health === 'suspect';
+    const isHeard = node === env.self.name || isOnline(peer);
     const cut = document.fences?.[node]?.cut;
     // A node that sends heartbeats has power, even if it was recorded as powered off.
     if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
@@ -97,6 +97,22 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
       return { code: 'may-still-run', node, package: name, needsConfirmation: true };
   }
   return null;
+}
+
+export type PeerRelease = Extract<FenceWait, { code: 'unclean' | 'stop-unconfirmed' }>;
+
+/** Rule X2: finds an online peer that can reach the storage, and reports that it may hold the package. */
+export function findHoldingPeer({ peers, record }: MembershipState, name: string): PeerRelease | null {
+  for (const [node, peer] of Object.entries(peers)) {
+    const job = peer.standing?.jobs[name];
+    if (isOnline(peer) && job?.held && record.document?.fences?.[node]?.cut !== 'storage')
+      return { code: job.isUnclean ? 'unclean' : 'stop-unconfirmed', node, package: name };
+  }
+  return null;
+}
+
+function isOnline(peer: MembershipPeer | undefined): boolean {
+  return peer?.health === 'alive' || peer?.health === 'suspect';
 }
 
 /** Returns what an exclusive package is waiting for while its owner is unreachable. */

@@ -29,6 +29,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { hasVotingArbiter } from '../arbiter-location.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
 
@@ -68,7 +69,11 @@ export function formClusterIfAllPresent(context: MembershipContext): void {
   }
   if (!arbiter.missing || arbiter.question !== null || now < arbiter.pauseUntil) return;
   const first = (storageId: string): ClusterState =>
-    initialClusterState(env, { term: 0, revision: 0 }, [...voters, { name: ARBITER_VOTER_NAME, storageId }]);
+    initialClusterState(
+      env,
+      { term: 0, revision: 0 },
+      hasVotingArbiter(env.cluster) ? [...voters, { name: ARBITER_VOTER_NAME, storageId }] : voters,
+    );
   // Write the first cluster state to the arbiter. This node then adopts it from the arbiter's answer, like every other
   // node that reads it.
   initializeArbiter(context, arbiter, first, { for: 'formation' });
@@ -170,7 +175,8 @@ export function forceClusterState(context: MembershipContext): string | null {
   const voters = presentVoters(context);
   const arbiter = arbiterVoterKey(state);
   const hasArbiter = arbiter !== null && now - state.arbiter!.answeredAt < 2 * nodeTimeoutMs && canArbiterVote(state);
-  if (hasArbiter) voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
+  if (hasArbiter && hasVotingArbiter(env.cluster))
+    voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
   // A node that has lost its state continues from the arbiter's copy.
   const document = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);

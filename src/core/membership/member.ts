@@ -124,6 +124,7 @@ export {
   sourceNodeOfFailedRelay,
   sourceNodeOfRevertibleMove,
 } from './move-view.js';
+import { abandonRestoredRun, adoptTermAfterRollback } from './rollback.js';
 export { canRelayMove, describeMoveFallback, knowsDrainControl } from './relayed-move.js';
 export { placementReasons } from './reasons.js';
 
@@ -242,7 +243,7 @@ export function handleInput(context: MembershipInputContext, input: Input): bool
       break;
     default:
       // Most inputs do not concern this stage.
-      if (env.heard.length === 0 && !hasReleased) return false;
+      if (env.heard.length === 0 && !hasReleased && !health.isRolledBack) return false;
   }
   for (const node of syncPeerHealthAndListLeaving(context, health)) handleCoordinatorDeparture(context, node);
   for (const heartbeat of env.heard) handleHeartbeat(context, heartbeat);
@@ -262,7 +263,7 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
   if (input.testsReadiness) state.diskTest = { isWriting: false, dueAt: now + DISK_TEST_INTERVAL_MS };
   restoreDurableRecord(context, input);
   detectBoot(context, input);
-  assumeUnleasedAtStartup(context);
+  if (!state.wasRolledBack) assumeUnleasedAtStartup(context);
 }
 
 /** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
@@ -294,7 +295,9 @@ function handleStall({ env, state, now }: MembershipContextWithoutActions, forMs
 
 function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
   const { env, state } = context;
+  const isFirstReport = state.peers[heartbeat.node]?.standing === null;
   handleHeartbeatHeader(context, heartbeat);
+  if (isFirstReport) adoptTermAfterRollback(context, heartbeat.node);
   outbidPeer(context, heartbeat.node);
   for (const part of heartbeat.parts) {
     if (!isMembershipMessagePart(part)) continue;
@@ -351,11 +354,12 @@ function reconcile(context: MembershipInputContext, input: Input): void {
   const work = (): CoordinatorWork => context.coordinatorWork?.(now) ?? 'pending';
   state.kind = membershipKind(env, state.record.document);
   retryFailedDurableRecordWrite(context);
+  if (health.isRolledBack) abandonRestoredRun(context);
   applyPendingGrants(context);
   if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
   // Decide that a peer is silent only on a timer wake-up, when all queued messages have been processed.
   const mayJudgeSilence = input.kind === 'woke';
-  const mustNotLead = isLaterClone(health) || env.file.leftWith !== undefined;
+  const mustNotLead = isLaterClone(health) || env.file.leftWith !== undefined || health.isRolledBack === true;
   if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
   updateIsolation(context, health);
   if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);

@@ -359,6 +359,8 @@ export interface MembershipState extends FailedRelayPaths {
   patientUntil: Ms;
   /** Set from a boot of the host until this node has a lease, or an operator forces it (rule E11). */
   hasBooted?: true;
+  /** Set together with `hasBooted` if the machine was rolled back, and may have forgotten its votes (rule P4). */
+  wasRolledBack?: true;
   /**
    * With `quorum: none`, set from a boot until this node has met its peer (rule O9). It gives the start of the first
    * daemon, by this daemon's clock and as the host's uptime.

@@ -24,6 +24,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
+import { hasVotingArbiter } from '../arbiter-location.js';
 
 /** Rule V2: the desired voters must have been stable for this long before they are applied. */
 const SETTLED_MS = 800;
@@ -105,7 +106,7 @@ export function desiredVoters(context: MembershipContextWithoutActions, election
   // missing as soon as the node stops.
   const few = present.every(({ name }) => name === ARBITER_VOTER_NAME || names.includes(name)) ? null : [...wanted];
   const isEven = (): boolean => wanted.length % 2 === 0;
-  if (typeof quorum === 'object' && quorum.arbiter !== undefined) {
+  if (typeof quorum === 'object' && hasVotingArbiter(env.cluster)) {
     if (!isEven() && quorum.onArbiterLoss === 'surrender') wanted.push(...lost.slice(0, 1));
     if (!isEven()) return wanted;
     const arbiter = knownArbiter(state, election, [...present, ...lentVoters]);
@@ -270,6 +271,8 @@ function voterChangeReasons(
   for (const { name } of next) {
     if (voterNames(wanted).includes(name)) continue;
     if (name === ARBITER_VOTER_NAME && needsDepartingVotes) why[name] = 'cannot make up for the node that is stopping';
+    else if (name === ARBITER_VOTER_NAME && state.arbiter !== null && !hasVotingArbiter(env.cluster))
+      why[name] = 'runs on a node, which has its own vote';
     else if (name === ARBITER_VOTER_NAME)
       why[name] = 'is not needed as a tie-breaker, because the number of voting nodes is odd';
     else if (orders.removedNodes.includes(name)) why[name] = 'was removed';

@@ -11,6 +11,7 @@ import type { Ms } from '../input.js';
 import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverState } from './state.js';
+import type { PeerRelease } from '../membership/exclusive.js';
 
 /**
  * The packages that this node may serve at the current step, and the lease under which it may, as decided by the
@@ -22,6 +23,8 @@ export interface PermissionToServePackages {
    * cluster state version of that placement.
    */
   may: Readonly<Record<string, StateVersion>>;
+  /** The exclusive packages among `may` that an online peer may still hold (rule X2). */
+  heldByPeers?: readonly PeerRelease[];
   /** The end of the lease on this node's clock, or null if there is no lease. */
   leaseEnd: Ms | null;
   document: ClusterState | null;

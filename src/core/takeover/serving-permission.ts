@@ -10,6 +10,7 @@ import {
   programStartRunsOldestFirst,
 } from './program/stack.js';
 import { servableEpochDuringRelay } from './relay/permission.js';
+import type { PeerRelease } from '../membership/exclusive.js';
 
 /** Returns whether the lease is valid. It is the first thing checked on every input. */
 export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {
@@ -28,12 +29,24 @@ export function hasShutdownHandoverEnded({ state }: TakeoverContext): boolean {
 export function packageEpochIfAllowedToServe(context: TakeoverContext, name: string): StateVersion | null {
   if (!hasValidLease(context) || hasShutdownHandoverEnded(context) || context.env.jobs[name]?.failure) return null;
   if (context.servingPermission.isKept && !isStillHere(context, name)) return null;
+  if (awaitedRelease(context, name) !== null) return null;
   const epoch = servableEpochDuringRelay(context, name);
   // The cluster state may still place the package on a node that has rebooted. That node must not start the package
   // before it has passed its required health checks.
   return epoch !== null && (context.servingPermission.passesRequiredChecks(name) || isStillHere(context, name))
     ? epoch
     : null;
+}
+
+/**
+ * Rule X2: returns the release for which the start of an exclusive package waits. A package that has started continues,
+ * because every peer reports that it may hold the package while its daemon starts (rule X4).
+ */
+export function awaitedRelease({ env, state, servingPermission }: TakeoverContext, name: string): PeerRelease | null {
+  const held = servingPermission.heldByPeers?.find((it) => it.package === name);
+  const programState = state.programs[name];
+  if (held === undefined || programState === undefined || env.jobs[name]!.state === 'running') return null;
+  return startRunsOfMovingPrograms(env.cluster, programState).length === 0 ? held : null;
 }
 
 /**

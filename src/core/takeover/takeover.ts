@@ -41,6 +41,7 @@ import { advanceProviderAddresses } from './provider/provider.js';
 import { initialProviderState, providerTargets } from './provider/state.js';
 import { nextPathTestStepAt } from './relay/path-state.js';
 import { advancePathTests, hasPathTestWork } from './relay/path-test.js';
+import { exclusivePackages, findHoldingPeer, type PeerRelease } from '../membership/exclusive.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { providerStatus } from './provider/status.js';
@@ -68,7 +69,7 @@ export function handleInput(context: TakeoverStageContext, input: Input): void {
   handleInputForProviders(context, input);
   if (hasPathTestWork(context)) handleInputForPathTests(context, input);
   // The report comes last, or the peers would take an address that awaits its provider for a confirmed one.
-  if (context.state.floating.hasUnreportedStart) reportStartToPeers(context);
+  if (context.state.floating.hasUnreportedChange) reportPackagesToPeers(context);
 }
 
 function handleInputForHost(context: TakeoverStageContext, input: Input): void {
@@ -130,10 +131,11 @@ function handleInputForProviders(
 
 /**
  * Sends a heartbeat with the packages' new states now. On a routed network, the peers receive no announcement, and would
- * count the time until the next heartbeat as part of the outage.
+ * count the time until the next heartbeat as part of the outage. The next node of an exclusive package waits for the
+ * report of its release (rule X2).
  */
-function reportStartToPeers({ env, state, now, health, membership, out }: TakeoverStageContext): void {
-  delete state.floating.hasUnreportedStart;
+function reportPackagesToPeers({ env, state, now, health, membership, out }: TakeoverStageContext): void {
+  delete state.floating.hasUnreportedChange;
   publishHeartbeatHeader({ env, state: membership, now }, health);
   for (const { name } of env.cluster.nodes)
     if (name !== env.self.name && peerInfo(health, name).health === 'alive')
@@ -236,6 +238,7 @@ function currentPermission(context: TakeoverStageContext, stops: boolean): Permi
 class CurrentPermission implements PermissionToServePackages {
   readonly leaseEnd: PermissionToServePackages['leaseEnd'];
   readonly document: PermissionToServePackages['document'];
+  readonly heldByPeers: readonly PeerRelease[];
   readonly mayGo: boolean;
   readonly isKept: boolean;
   readonly unleased: PermissionToServePackages['unleased'];
@@ -265,6 +268,9 @@ class CurrentPermission implements PermissionToServePackages {
       ownUnplannedFailure(health, findPackage(env.cluster, name)!, countsWeighted);
     this.#computeMay = () =>
       this.isKept ? packagesServedInMaintenance(env, membership) : member.packagesAllowedToServe(env, membership, now);
+    this.heldByPeers = [...exclusivePackages(env.cluster).keys()]
+      .flatMap((name) => findHoldingPeer(membership, name) ?? [])
+      .filter((held) => held.package in this.may);
   }
 
   /** The packages that may be served. They are computed lazily, because most inputs do not need them. */

@@ -14,7 +14,7 @@ export interface DnsNameFinding {
 /** Returns all addresses of a name as this host resolves it, including its hosts file. Rejects with an `ErrnoException`. */
 export type DnsLookup = (name: string) => Promise<readonly string[]>;
 
-const lookUp: DnsLookup = async (name) => (await lookup(name, { all: true })).map(({ address }) => address);
+export const lookUp: DnsLookup = async (name) => (await lookup(name, { all: true })).map(({ address }) => address);
 
 export async function checkDnsNames({ packages }: Cluster, find = lookUp): Promise<DnsNameFinding[]> {
   const named = packages.flatMap((pkg) =>

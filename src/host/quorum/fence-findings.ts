@@ -120,7 +120,7 @@ function isMissing(parameter: AgentParameter, all: readonly AgentParameter[], gi
 const takesPlugAsAddress = (parameters: readonly AgentParameter[]): boolean =>
   parameters.some(({ name }) => name === 'port_as_ip');
 
-function isPlugAddress({ run }: FenceAgent): boolean {
+export function isPlugAddress({ run }: FenceAgent): boolean {
   const value = 'agent' in run ? run.parameters['port_as_ip'] : undefined;
   return value !== undefined && /^(?:1|yes|on|true|)$/i.test(value);
 }

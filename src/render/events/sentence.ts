@@ -149,6 +149,7 @@ const ADDRESSES = {
 
 const NODES = {
   'node-started': ({ node }) => `batond started on ${node}`,
+  'node-restored': ({ node }) => `${node} was restored from a snapshot or cloned while it ran, so batond restarts`,
   'node-stopping': ({ node, cause, fact }) => {
     if (cause === 'restart') return `batond is restarting on ${node}`;
     const kept = optional(' (', fact('kept'), ')');

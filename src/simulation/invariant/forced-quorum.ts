@@ -5,6 +5,7 @@ import type { ClusterViewForInvariants, Invariant, InvariantName, NodeEvent } fr
 import { ARBITER } from './voter-conditions.js';
 import type { ForcedQuorum, VoterHistory } from './voter-history.js';
 import { canElect } from './voter-sets.js';
+import { NodeContacts } from './node-contacts.js';
 
 const SAMPLE_EVERY_MS: Ms = 100;
 /** The time, in units of `nodeTimeout`, in which two quorums become one after their links have settled. */
@@ -25,6 +26,9 @@ export class ForcedQuorumInvariant implements Invariant {
   readonly #lab: SimulatorLab;
   readonly #history: VoterHistory;
   readonly #exclusive: readonly Package[];
+  readonly #contacts: NodeContacts;
+  /** The time by which the nodes must have ended what two running quorums began while they were apart. */
+  #overlapEndsBy: Ms = -Infinity;
   #wasForced = false;
   /** The time by which two quorums must have become one. It is null if there never were two. */
   #reunitedBy: Ms | null = null;
@@ -34,6 +38,7 @@ export class ForcedQuorumInvariant implements Invariant {
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, history: VoterHistory) {
     this.#facts = facts;
     this.#lab = lab;
+    this.#contacts = new NodeContacts(facts);
     this.#history = history;
     this.#exclusive = facts.cluster.packages.filter(({ exclusive }) => exclusive);
     const sample = (): void => {
@@ -46,14 +51,35 @@ export class ForcedQuorumInvariant implements Invariant {
 
   /** Returns whether a violation of the invariant is the known consequence of two quorums. */
   excuses(name: InvariantName): boolean {
-    return SINGLE_QUORUM_INVARIANTS.includes(name) && this.isWaiting();
+    if (!SINGLE_QUORUM_INVARIANTS.includes(name) || !this.isWaiting()) return false;
+    const force = this.#history.lastForce;
+    return this.#facts.now() <= this.#overlapEndsBy || (force !== null && this.#areApart(force));
+  }
+
+  /** Returns whether a node that was missing at the force runs, and is out of contact with a forced node. */
+  #areApart({ present, missing }: ForcedQuorum): boolean {
+    const returned = missing.filter((name) => this.#lab.network.daemons.get(name)!.runs);
+    return present.some((name) => name !== ARBITER && returned.some((it) => !this.#contacts.hearEachOther(name, it)));
+  }
+
+  /** Returns whether a forced node and a returned one both serve. */
+  #doBothServe({ present, missing }: ForcedQuorum): boolean {
+    const answering = this.#facts.floating.flatMap((address) => this.#facts.answering(address));
+    const serves = (node: string): boolean =>
+      answering.includes(node) || this.#exclusive.some(({ name }) => this.#runs(node, name));
+    return present.some(serves) && missing.some(serves);
+  }
+
+  #runs(node: string, pkg: string): boolean {
+    return (this.#lab.network.hosts.get(node)?.keeper.runningPrograms(pkg).length ?? 0) > 0;
   }
 
   isWaiting(): boolean {
     return this.#reunitedBy !== null && this.#facts.now() <= this.#reunitedBy + SAMPLE_EVERY_MS;
   }
 
-  stepping(_node: string, input: Input): void {
+  stepping(node: string, input: Input): void {
+    if (this.#wasForced) this.#contacts.stepping(node, input);
     if (input.kind === 'operator-asked' && input.request.ask === 'package-reset-failed') this.#ranTwice.clear();
   }
 
@@ -68,10 +94,11 @@ export class ForcedQuorumInvariant implements Invariant {
     if (force !== null && this.#mayHaveSecondQuorum(force))
       this.#reunitedBy = now + REUNION_TIMEOUTS * cluster.timing.nodeTimeoutMs;
     if (this.#reunitedBy === null) return;
-    const { hosts, daemons } = this.#lab.network;
+    if (force !== null && this.#areApart(force) && this.#doBothServe(force))
+      this.#overlapEndsBy = now + SAMPLE_EVERY_MS + cluster.timing.nodeTimeoutMs;
+    const { daemons } = this.#lab.network;
     for (const { name } of this.#exclusive)
-      if (nodes.filter((node) => hosts.get(node)!.keeper.runningPrograms(name).length > 0).length > 1)
-        this.#ranTwice.add(name);
+      if (nodes.filter((node) => this.#runs(node, name)).length > 1) this.#ranTwice.add(name);
     if (now < this.#reunitedBy) return;
     for (const name of this.#ranTwice)
       for (const node of nodes) {

@@ -13,6 +13,7 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
 import { NodeOrders } from './node-orders.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 import { RoleDelays } from './role-delays.js';
+import { hasVotingArbiter } from '../../core/arbiter-location.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;
@@ -79,7 +80,9 @@ export class NoNeedlessOutageInvariant implements Invariant {
     this.#orders.stepped(node, actions);
   }
 
-  journalled({ event, cause = '', from = '' }: NodeEvent): void {
+  journalled(entry: NodeEvent): void {
+    this.#roleDelays.journalled(entry);
+    const { event, cause = '', from = '' } = entry;
     if (event !== 'placed') return;
     const isUnfounded = cause === 'loses-lease' && !this.#roleDelays.mayLoseLeases(from);
     if (!BLAMING_CAUSES.includes(cause) && !isUnfounded) this.#excuseAll();
@@ -185,7 +188,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     return DISK_FAULTS.includes(fault) || fault === 'arbiter-slow';
   }
 
-  /** This is the only thing that S25 reads from a daemon. It can withdraw an excuse that the faults give, but not add one. */
+  /** What S25 reads from a daemon can withdraw an excuse that the faults give, but not add one. */
   #coordinatorOf(node: string): string | null {
     const state = this.#lab.network.daemons.get(node)!.node?.state.membership;
     return state?.election.role === 'coordinator' ? node : (state?.coordinator ?? null);
@@ -240,7 +243,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
     const isPresent = (name: string): boolean =>
       !failing.includes(name) && !this.#orders.removed.has(name) && (absentUntil.get(name) ?? -Infinity) <= now;
     const voters = nodes.map(({ name }) => name);
-    if (quorum?.arbiter && voters.length % 2 === 0) voters.push(ARBITER_VOTER_NAME);
+    if (hasVotingArbiter(this.#configurationOf(node)) && voters.length % 2 === 0) voters.push(ARBITER_VOTER_NAME);
     return 2 * voters.filter(isPresent).length > voters.length;
   }
 

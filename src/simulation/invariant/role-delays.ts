@@ -1,7 +1,7 @@
 /** Restates when rules H1 and H2 may keep the coordinator's role from the active node, in terms of injected faults. */
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterViewForInvariants, NodeEvent } from './invariant.js';
 
 /** A node that has lost its lease this often asks for the role only after `LEASE_TIMEOUTS` times `nodeTimeout`. */
 const LEASE_LOSSES = 3;
@@ -9,13 +9,13 @@ const LEASE_LOSSES = 3;
 const LEASE_TIMEOUTS = 10 + 4;
 /** A node that took the role and then reached no majority waits for this many times `nodeTimeout`. */
 const RETRY_TIMEOUTS = 300;
-/** The next daemon of the node has forgotten what happened before these faults. */
-const DAEMON_ENDINGS: readonly Fault['fault'][] = ['power-off', 'kill', 'stop', 'restart'];
 
 export class RoleDelays {
   readonly #facts: ClusterViewForInvariants;
   readonly #unstableUntil = new Map<string, Ms>();
   readonly #delayedUntil = new Map<string, Ms>();
+  readonly #harmedUntil = new Map<string, Ms>();
+  readonly #takingRoleUntil = new Map<string, Ms>();
   /** The times of the last few faults. Any of them may have cost a follower its lease. */
   #injectedAt: Ms[] = [];
 
@@ -25,12 +25,12 @@ export class RoleDelays {
 
   /** Returns whether the faults so far explain that the node keeps losing its lease. */
   mayLoseLeases(node: string): boolean {
-    return this.#facts.now() < (this.#unstableUntil.get(node) ?? -Infinity);
+    return this.#lasts(this.#unstableUntil, node);
   }
 
   /** Returns whether the faults so far explain that the node has not received the role. */
   mayLackRole(node: string): boolean {
-    return this.mayLoseLeases(node) || this.#facts.now() < (this.#delayedUntil.get(node) ?? -Infinity);
+    return this.mayLoseLeases(node) || this.#lasts(this.#delayedUntil, node);
   }
 
   noteInjection(): void {
@@ -42,14 +42,34 @@ export class RoleDelays {
 
   /** Records that a fault, or a pause if it is null, may harm the node or its quorum from now for `forMs`. */
   noteHarm(node: string, fault: Fault | null, forMs: Ms = 0): void {
-    const facts = this.#facts;
     this.#extend(this.#unstableUntil, node, forMs + this.#timeouts(LEASE_TIMEOUTS));
-    if (fault && DAEMON_ENDINGS.includes(fault.fault) && 'node' in fault && fault.node === node) return;
-    // While other nodes serve everything, this node takes no role, and only a program's fault makes a start fail.
-    const isStandby = facts.floating.every((address) => facts.answering(address).some((it) => it !== node));
-    if (isStandby && !fault?.fault.startsWith('program-')) return;
-    const barsMs = facts.cluster.packages.map(({ movesWindowMs }) => movesWindowMs);
-    this.#extend(this.#delayedUntil, node, forMs + Math.max(this.#timeouts(RETRY_TIMEOUTS), ...barsMs));
+    this.#extend(this.#harmedUntil, node, forMs + this.#timeouts(1));
+    if (fault?.fault.startsWith('program-')) this.#noteFailedStart(forMs);
+    this.#noteHarmedTransfer(node);
+  }
+
+  /** An event only tells what a fault has hit. Without a fault, it explains nothing. */
+  journalled({ node, event, to, cause }: NodeEvent): void {
+    if (cause === 'not-started' && this.#facts.nodes.some((it) => this.mayLoseLeases(it))) this.#noteFailedStart(0);
+    if (event !== 'role' || to !== 'coordinator' || cause !== 'role-transferred') return;
+    this.#extend(this.#takingRoleUntil, node, this.#timeouts(1));
+    this.#noteHarmedTransfer(node);
+  }
+
+  /** Rule H1: only a fault at the time when the node takes the role can keep it from reaching a majority. */
+  #noteHarmedTransfer(node: string): void {
+    if (this.#lasts(this.#harmedUntil, node) && this.#lasts(this.#takingRoleUntil, node))
+      this.#extend(this.#delayedUntil, node, this.#timeouts(RETRY_TIMEOUTS));
+  }
+
+  /** Rule H2: the coordinator keeps the role while it bars a package from a node. */
+  #noteFailedStart(forMs: Ms): void {
+    const barMs = Math.max(...this.#facts.cluster.packages.map(({ movesWindowMs }) => movesWindowMs));
+    for (const node of this.#facts.nodes) this.#extend(this.#delayedUntil, node, forMs + barMs);
+  }
+
+  #lasts(ends: Map<string, Ms>, node: string): boolean {
+    return this.#facts.now() < (ends.get(node) ?? -Infinity);
   }
 
   #timeouts(count: number): Ms {

@@ -3,6 +3,7 @@ import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../driv
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterViewForInvariants } from './invariant.js';
+import { hasVotingArbiter } from '../../core/arbiter-location.js';
 
 /** The name of the arbiter among the voters, as in the scenario language. */
 export const ARBITER = 'arbiter';
@@ -44,9 +45,8 @@ export class VoterConditions {
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
-    const { nodes, quorum } = facts.cluster;
-    this.nodes = nodes.map(({ name }) => name);
-    this.voters = typeof quorum === 'object' && quorum.arbiter ? [...this.nodes, ARBITER] : this.nodes;
+    this.nodes = facts.cluster.nodes.map(({ name }) => name);
+    this.voters = hasVotingArbiter(facts.cluster) ? [...this.nodes, ARBITER] : this.nodes;
     this.#changedAt = facts.now();
     const never = { upAt: -Infinity, troubledFrom: -Infinity, troubledUntil: -Infinity, deafUntil: -Infinity };
     for (const name of this.voters) this.#conditions.set(name, { isDown: false, awakeAt: facts.now(), ...never });

@@ -1,6 +1,7 @@
 /** Computes with sets of voters as the manual describes them, independently of the daemon's code. */
 import type { Cluster } from '../../config/cluster.js';
 import { ARBITER } from './voter-conditions.js';
+import { hasVotingArbiter } from '../../core/arbiter-location.js';
 
 export interface VoterSet {
   /** The names, in the order of the configuration. */
@@ -36,11 +37,12 @@ export function subsets(names: readonly string[]): string[][] {
  * Rule V1: returns the voters that may follow `before` if these nodes answer. There are several results if one of
  * several offline nodes remains a voter, and none if the voters must stay as they are.
  */
-export function votersAfter({ nodes, quorum }: Cluster, before: readonly string[], answering: string[]): string[][] {
+export function votersAfter(cluster: Cluster, before: readonly string[], answering: string[]): string[][] {
+  const { nodes, quorum } = cluster;
   const offline = before.filter((name) => name !== ARBITER && !answering.includes(name));
   const withOffline = offline.length > 0 ? offline.map((name) => [...answering, name]) : [answering];
   const isEven = answering.length % 2 === 0;
-  if (typeof quorum !== 'object' || quorum.arbiter === undefined)
+  if (typeof quorum !== 'object' || !hasVotingArbiter(cluster))
     return (isEven ? withOffline : [answering]).filter(({ length }) => length >= Math.min(3, nodes.length));
   const sets = !isEven && quorum.onArbiterLoss === 'surrender' ? withOffline : [answering];
   return sets.map((names) => (names.length % 2 === 0 ? [...names, ARBITER] : names));

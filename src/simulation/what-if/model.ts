@@ -4,7 +4,7 @@
  */
 import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { arbiterHosts, nodeWithAddress, nodesHostingArbiter } from '../../config/rules/arbiter-hosts.js';
+import { arbiterHosts, hasVotingArbiter, nodeWithAddress, nodesHostingArbiter } from '../../core/arbiter-location.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
@@ -15,6 +15,7 @@ import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } fro
 import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
+import { ownAddresses } from '../../config/draft.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;
@@ -194,6 +195,10 @@ function withArbiter(
 ): { quorum?: unknown; arbiter?: string } {
   const hosts = arbiterHosts(cluster);
   if (hosts.length === 0) return {};
+  if (!hasVotingArbiter(cluster)) {
+    const home = nodesHostingArbiter(cluster)[0]!;
+    return { quorum: quorumAt(file, ownAddresses(cluster, home)[0]!), arbiter: home };
+  }
   const isNode = (host: string): boolean => nodeWithAddress(cluster, host) !== undefined;
   // Simulate the whole etcd cluster as one member. Prefer a member that does not run on a baton node, because it would
   // fail with that node.

@@ -119,6 +119,8 @@ const MOMENTARY: readonly Fault['fault'][] = [
   'start',
   'freeze-for',
   'pause',
+  'snapshot',
+  'roll-back',
   'flush-firewall',
   'remove-address',
   'arbiter-forget',

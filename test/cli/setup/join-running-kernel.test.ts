@@ -55,26 +55,42 @@ async function expectLosslessJoin(lab: NamespacesLab, third: string, join: () =>
   expect(lab.overlaps()).toEqual([]);
 }
 
+async function joinAsTieBreaker(lab: NamespacesLab, ssh: string): Promise<void> {
+  const credentials = lab.pathOf('gamma', 'tie-breaker.key');
+  // Without systemd, the tie-breaker has to be running before the command can apply the file.
+  const { stdout } = await lab.runCommand('alpha', ['arbiter', 'credentials', '--address', '10.77.0.3']);
+  writeFileSync(credentials, stdout, { mode: 0o600 });
+  const serve = ['arbiter', 'serve', '--credentials', credentials, '--state-dir', lab.pathOf('gamma', 'record')];
+  const inGamma = ['netns', 'exec', lab.namespaceOf('gamma')];
+  const server = new BackgroundProcess('ip', [...inGamma, process.execPath, BATON, ...serve]);
+  onTestFinished(() => void (server.isRunning && process.kill(server.pid!, 'SIGKILL')));
+  await waitUpToAMinute('the tie-breaker listens', async () =>
+    (await runUnchecked('ip', [...inGamma, 'ss', '-ltn'])).stdout.includes(':7788'),
+  );
+  const words = ['join', 'alpha', '--tie-breaker', '--ssh', ssh, '--credentials', credentials];
+  const joined = await lab.runCommand('gamma', words);
+  expect(joined.stdout, joined.stderr).toMatch(/revision 2 is active\.\nThe cluster now uses this tie-breaker/);
+}
+
 describe.skipIf(reason)(`joining a running pair with quorum: none ${reason ?? ''}`, () => {
   test('F13: baton join --tie-breaker loses no packet', async () => {
     const { lab, ssh } = await startPair();
-    const credentials = lab.pathOf('gamma', 'tie-breaker.key');
-    // Without systemd, the tie-breaker has to be running before the command can apply the file.
-    const { stdout } = await lab.runCommand('alpha', ['arbiter', 'credentials', '--address', '10.77.0.3']);
-    writeFileSync(credentials, stdout, { mode: 0o600 });
-    const serve = ['arbiter', 'serve', '--credentials', credentials, '--state-dir', lab.pathOf('gamma', 'record')];
-    const inGamma = ['netns', 'exec', lab.namespaceOf('gamma')];
-    const server = new BackgroundProcess('ip', [...inGamma, process.execPath, BATON, ...serve]);
-    onTestFinished(() => void (server.isRunning && process.kill(server.pid!, 'SIGKILL')));
-    await waitUpToAMinute('the tie-breaker listens', async () =>
-      (await runUnchecked('ip', [...inGamma, 'ss', '-ltn'])).stdout.includes(':7788'),
-    );
-    await expectLosslessJoin(lab, '@arbiter', async () => {
-      const words = ['join', 'alpha', '--tie-breaker', '--ssh', ssh, '--credentials', credentials];
-      const { stdout, stderr } = await lab.runCommand('gamma', words);
-      expect(stdout, stderr).toMatch(/revision 2 is active\.\nThe cluster now uses this tie-breaker/);
-    });
+    await expectLosslessJoin(lab, '@arbiter', () => joinAsTieBreaker(lab, ssh));
   }, 180_000);
+
+  test('V1: baton join on its host retires the tie-breaker', { tags: 'release', timeout: 180_000 }, async () => {
+    const { lab, ssh } = await startPair();
+    await joinAsTieBreaker(lab, ssh);
+    const words = ['join', 'alpha', '--node', 'gamma', '--ssh', ssh];
+    await expectLosslessJoin(lab, 'gamma', async () => {
+      await lab.runCommand('gamma', words);
+      expect(readFileSync(lab.pathOf('alpha', 'cluster.yaml'), 'utf8')).toContain('arbiter');
+      await lab.startDaemon('gamma');
+      const { stdout, stderr } = await lab.runCommand('gamma', words);
+      expect(stdout, stderr).toContain('You can now stop the tie-breaker');
+      expect((await lab.status('beta'))!.membership!.arbiter).toBeUndefined();
+    });
+  });
 
   test('F13: baton join on a third node loses no packet', { tags: 'release', timeout: 180_000 }, async () => {
     const { lab, ssh } = await startPair();

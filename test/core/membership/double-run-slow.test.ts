@@ -97,3 +97,50 @@ describe('X9: the alarm ran-twice', () => {
     expect([lab.watcher.answering(VIP), await alarmed()]).toEqual([['alpha'], []]);
   });
 });
+
+describe('X2: a start under an existing placement', () => {
+  const parameters = { device: '/dev/db', directory: '/srv/db', fstype: 'ext4' };
+  const DISK = { ocf: { agent: 'ocf:heartbeat:Filesystem', parameters } };
+  const startWithDisk = () => start('three nodes', { ...EXCLUSIVE, resources: [DISK, ...EXCLUSIVE.resources] });
+
+  test('waits for a peer that has the disk, says so, and follows the reboot of that peer', async () => {
+    const { lab, inject, heal, wait, run } = await startWithDisk();
+    for (const node of ['alpha', 'beta']) await inject(`power-off ${node}`);
+    await wait(3);
+    for (const command of ['cluster run --force', 'node fenced beta']) await run('gamma', command);
+    await wait(2);
+    await inject('power-off gamma');
+    for (const node of ['alpha', 'beta']) await heal(`power-off ${node}`);
+    await wait(5);
+    expect(lab.watcher.answering(VIP)).toEqual(['beta']);
+    // Without alpha's vote, beta cannot win the next election before gamma does.
+    await inject('disk-frozen alpha');
+    await heal('power-off gamma');
+    await wait(2);
+    await heal('disk-frozen alpha');
+    await wait(6);
+    expect(lab.network.hosts.get('gamma')!.keeper.runningPrograms('web')).toEqual([]);
+    const alarm = (await lab.status('gamma'))!.alarms.find(({ what }) => what === 'package-down');
+    expect(alarm?.details?.['reasons']).toContainEqual({ code: 'unclean', node: 'beta', package: 'web' });
+    await inject('power-off beta');
+    await heal('power-off beta');
+    await wait(5);
+    expect(lab.watcher.answering(VIP)).toHaveLength(1);
+  });
+
+  test('happens on the same node after all nodes have booted together', async () => {
+    const { lab, inject, heal, wait } = await startWithDisk();
+    for (const node of NODES) await inject(`power-off ${node}`);
+    for (const node of NODES) await heal(`power-off ${node}`);
+    await wait(4);
+    expect(lab.watcher.answering(VIP)).toEqual(['beta']);
+  });
+
+  test('is not needed when the daemons of the active node and a standby restart together', async () => {
+    const { inject, wait, outages } = await startWithDisk();
+    const before = outages();
+    for (const node of ['alpha', 'beta']) await inject(`restart ${node}`);
+    await wait(5);
+    expect(outages()).toEqual(before);
+  });
+});

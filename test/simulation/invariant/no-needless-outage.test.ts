@@ -49,6 +49,8 @@ async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
       if (verb === 'wait') wait(Number(node));
       else if (verb === 'halt' || verb === 'refused-halt') ask({ ask: 'node-halt', node }, verb === 'halt');
       else if (verb === 'run') ask({ ask: 'node-run', node });
+      else if (verb === 'transfer')
+        rule.journalled(eventFrom(facts, node, { event: 'role', to: 'coordinator', cause: 'role-transferred' }));
       else if (verb === 'remove') ask({ ask: 'node-remove', node });
       else if (verb === 'fence' || verb === 'unfence') device.act(verb === 'fence' ? 'off' : 'on', node);
       else if (verb === 'heal') await lab.clearFault(parseFault(step.slice('heal '.length)));
@@ -114,8 +116,10 @@ describe("S25: only injected faults explain why the active node lacks the coordi
     [[...blip('freeze gamma'), ...after(5000)], true],
     [[...thrice, ...after(5000)], false],
     [[...thrice, ...after(15_000)], true],
-    [[...blip('cut alpha.eth0'), ...after(200_000)], false],
-    [[...blip('cut alpha.eth0'), ...after(700_000)], true],
+    [[...blip('cut alpha.eth0'), ...after(15_000)], true],
+    [['transfer alpha', ...after(15_000)], true],
+    [['transfer alpha', ...blip('cut alpha.eth0'), ...after(200_000)], false],
+    [['transfer alpha', ...blip('cut alpha.eth0'), ...after(700_000)], true],
   ])('after %j, an outage is a violation: %s', async (steps, isViolation) => {
     const { run, isOutageReported } = await fixture({ nodes: 3 });
     await run(steps);

@@ -13,6 +13,7 @@ import { readStatus } from '../../cutover/context.js';
 import { replaceFileWithBackup } from '../../generate-config-command.js';
 import { APPLY_ADVICE, configWithTieBreaker } from '../../setup/tie-breaker-config.js';
 import { isKeepalivedRunning, startClusterAdvice } from '../../setup/start-advice.js';
+import { checkColdStartNames } from '../../../host/quorum/cold-start-names.js';
 
 /** The time that a tie-breaker may need to open its port after it was started. */
 const START_WAIT_MS: Ms = 8000;
@@ -43,6 +44,7 @@ export default class ArbiterSet extends BatonCommand {
     const { args, flags } = await this.parse(ArbiterSet);
     const config = configWithTieBreaker(flags.config, args.address);
     const address = formatTieBreakerAddress(config.address);
+    for (const { text, fix } of checkColdStartNames(config.cluster)) this.log(`warning: ${text}; ${fix}`);
     if (!flags['no-check']) await this.#check(config.cluster, address);
     if (config.text === null || flags['dry-run']) {
       this.log(

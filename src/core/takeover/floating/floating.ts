@@ -266,6 +266,7 @@ function decisionInputs(context: TakeoverContext): DecisionInputs {
     servingPermission.isKept === true,
   ];
   if (servingPermission.unleased) facts.push(servingPermission.unleased);
+  if (servingPermission.heldByPeers?.length) facts.push(servingPermission.heldByPeers);
   addFirstClaimInputs(context, facts);
   for (const { net } of env.self.nets)
     facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));

@@ -37,6 +37,7 @@ import { mayAcceptThroughRelay } from '../relay/written-rules.js';
 import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
+import { exclusivePackages } from '../../membership/exclusive.js';
 
 export function initializePackageJobs({ cluster, jobs }: TakeoverContext['env'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
@@ -160,6 +161,7 @@ export function setJobState(
   if (job.servedByOther) delete job.servedByOther;
   job.since = now;
   if (state === 'halted' && job.draining) delete job.draining;
+  if (state === 'halted' && exclusivePackages(env.cluster).has(name)) context.state.floating.hasUnreportedChange = true;
   const course = context.state.programs[name];
   if (course !== undefined && state !== 'running' && state !== 'halted')
     course.cause = OWN_CAUSES.includes(cause) ? cause : null;
@@ -252,7 +254,7 @@ export function areAddressesReady(
 function announcePackage(context: TakeoverContext, name: string, cause: Cause): void {
   const { env, state, now } = context;
   for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
-    if (isRoutedNet(env.cluster, net)) state.floating.hasUnreportedStart = true;
+    if (isRoutedNet(env.cluster, net)) state.floating.hasUnreportedChange = true;
     const nic = activeNicForNet(context, net);
     if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause });
     if (nic !== null && context.verdict(nic).health === 'down') env.jobs[name]!.isUntold = true;

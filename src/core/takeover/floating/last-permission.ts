@@ -8,10 +8,12 @@ import type { NodeEnvironment } from '../../environment.js';
 import type { PermissionToServePackages } from '../context.js';
 import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';
 import type { PermissionToServeSnapshot } from './state.js';
+import { isDeepEqual } from '../../equality.js';
 
 export function snapshotPermissionToServe({
   leaseEnd,
   may,
+  heldByPeers = [],
   document,
   isKept,
   unleased,
@@ -20,6 +22,7 @@ export function snapshotPermissionToServe({
     leaseEnd,
     may,
     version: document?.version ?? null,
+    ...(heldByPeers.length > 0 && { heldByPeers }),
     ...(isKept && { isKept }),
     ...(unleased && { unleased }),
   };
@@ -32,11 +35,12 @@ export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnap
 
 export function isSamePermissionToServe(
   env: NodeEnvironment,
-  { leaseEnd, may, version, isKept, unleased }: PermissionToServeSnapshot,
+  { leaseEnd, may, heldByPeers = [], version, isKept, unleased }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
   if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
   if ((isKept ?? false) !== (now.isKept ?? false) || unleased !== now.unleased) return false;
+  if (!isDeepEqual(heldByPeers, now.heldByPeers ?? [])) return false;
   let isIdle = true;
   for (const name in may) {
     isIdle = false;

@@ -10,6 +10,7 @@ import type {
   AnnouncementVerificationState,
 } from '../announce/state.js';
 import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState } from '../mac/state.js';
+import type { PeerRelease } from '../../membership/exclusive.js';
 
 /**
  * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all floating addresses
@@ -112,8 +113,8 @@ export interface FloatingAddressesState {
   unanswerable?: Record<string, Ms>;
   /** The earliest time of the next repair of host routes, and the number of repairs in a row. It is absent if none was needed. */
   hostRouteRepair?: { at: Ms; times: number };
-  /** Set within a step in which a package on a routed network has begun to run, which the peers must be told. */
-  hasUnreportedStart?: true;
+  /** Set within a step in which a package has changed its state in a way that the peers must be told at once. */
+  hasUnreportedChange?: true;
   startedAt: Ms;
   /**
    * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease
@@ -202,6 +203,7 @@ export function initialFloatingState(now: Ms): FloatingAddressesState {
 export interface PermissionToServeSnapshot {
   leaseEnd: Ms | null;
   may: Readonly<Record<string, StateVersion>>;
+  heldByPeers?: readonly PeerRelease[];
   /** The version of the cluster state, or null if there was none. */
   version: StateVersion | null;
   /** Set in maintenance mode, which can take effect later than the version that orders it. */

@@ -13,6 +13,7 @@ import { shouldRunWarmStandbyOnNode } from '../../placement/eligibility.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 import {
+  awaitedRelease,
   packageEpochIfAllowedToServe,
   hasValidLease,
   isMonitoringSuspended,
@@ -82,6 +83,7 @@ export function advancePrograms(context: TakeoverContext, addresses: FloatingAdd
     if (
       programState.runs.some(isAtWork) ||
       now < programState.startAt ||
+      awaitedRelease(context, name)?.code === 'stop-unconfirmed' ||
       (job.state === 'starting' && hasRemovedPrograms(context))
     )
       job.isBusy = true;

@@ -25,6 +25,8 @@ export interface StrategyClusterSpec {
   /** The number of private heartbeat networks. */
   privates?: number;
   arbiter?: 'etcd' | 'disk';
+  /** Whether the last node also runs a tie-breaker. It excludes `arbiter`. */
+  hasTieBreakerOnNode?: boolean;
   /** Whether etcd is on a dedicated network that carries nothing else. */
   beside?: boolean;
   /** Extra keys for the `quorum` section, if there is an arbiter. */
@@ -99,7 +101,7 @@ export function buildClusterFromSpec(name: string, fixture: StrategyClusterSpec)
     timing: fixture.timing ?? FAST_ELECTION_TIMING,
     nets: netsOf(fixture, privates),
     nodes: Object.fromEntries(nodes.map((node, n) => [node, entryOf(n + 1, fixture, privates)])),
-    ...(fixture.arbiter && { quorum: quorumOf(fixture) }),
+    ...((fixture.arbiter || fixture.hasTieBreakerOnNode) && { quorum: quorumOf(fixture) }),
     packages: packagesOf(packages, nodes),
     ...fixture.file,
   };
@@ -115,6 +117,7 @@ export function buildClusterFromSpec(name: string, fixture: StrategyClusterSpec)
         ...fixture.clients,
       },
       ...(fixture.arbiter === 'etcd' && { arbiter: 'etcd' }),
+      ...(fixture.hasTieBreakerOnNode && { arbiter: nodes.at(-1) }),
       ...fixture.topology,
     },
     cluster: storage ? addStorageNetToConfig(cluster) : cluster,
@@ -168,9 +171,13 @@ function entryOf(n: number, { standby }: StrategyClusterSpec, privates: number):
   return entry;
 }
 
-function quorumOf({ arbiter, quorum }: StrategyClusterSpec): Record<string, unknown> {
+function quorumOf({ arbiter, hasTieBreakerOnNode, nodes, quorum }: StrategyClusterSpec): Record<string, unknown> {
   const kind = arbiter === 'disk' ? { disk: '/dev/shared' } : { etcd: { endpoints: ['http://10.77.0.9:2379'] } };
-  return { arbiter: kind, startWait: '200ms', ...quorum };
+  return {
+    arbiter: hasTieBreakerOnNode ? { baton: { address: `10.77.0.${nodes}` } } : kind,
+    startWait: '200ms',
+    ...quorum,
+  };
 }
 
 function packagesOf(

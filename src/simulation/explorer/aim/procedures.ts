@@ -65,6 +65,13 @@ function siteShutdown(random: Random): GeneratedClusterAndSchedule {
   return site.finish();
 }
 
+function tieBreakerOnNode(random: Random): GeneratedClusterAndSchedule {
+  const site = new Site(random.stream('site'), { nodes: 3, hasTieBreakerOnNode: true });
+  shutDownSite(random, site);
+  bootWithLateLinks(random, site, site.nodes.slice(0, -1));
+  return site.finish();
+}
+
 function patching(random: Random): GeneratedClusterAndSchedule {
   const site = new Site(random.stream('site'));
   haltWithoutSpareVote(random, site);
@@ -125,6 +132,34 @@ function forcedQuorum(random: Random): GeneratedClusterAndSchedule {
   return site.wait(START_MS).finish();
 }
 
+/** The power fails again after a force. The other voters then boot first, and know nothing of the force. */
+function secondPowerCut(random: Random): GeneratedClusterAndSchedule {
+  const site = new Site(random.stream('site'), { nodes: pick(random, [2, 3]), isExclusive: true });
+  const forced = pick(random, site.nodes);
+  for (const name of site.running) site.powerOff(name);
+  site
+    .wait(200)
+    .boot(forced)
+    .wait(START_MS + 1500);
+  site.command('cluster run --force', forced).wait(1000).confirmFenced().wait(1500).powerOff(forced);
+  for (const name of site.off) if (name !== forced) site.boot(name);
+  site.wait(randomDuration(random, [10, 5000])).boot(forced);
+  return site.wait(START_MS + FAILOVER_MS).finish();
+}
+
+/** Rolls a standby back, sometimes past an election, and then makes the cluster depend on it. */
+function snapshotRollback(random: Random): GeneratedClusterAndSchedule {
+  const site = new Site(random.stream('site'), { isExclusive: false });
+  const [active, ...standbys] = site.nodes as [string, ...string[]];
+  const restored = pick(random, standbys);
+  site.inject(`snapshot ${restored}`).wait(500);
+  if (chance(random, 0.5)) site.inject(`restart ${active}`);
+  site.wait(randomDuration(random, [1000, 30_000])).inject(`roll-back ${restored}`);
+  if (chance(random, 0.3)) site.wait(1000).inject('replay left');
+  site.wait(randomDuration(random, [300, FAILOVER_MS])).powerOff(active);
+  return site.wait(SERVICE_DUE_MS).finish();
+}
+
 function nodeReplacement(random: Random): GeneratedClusterAndSchedule {
   const site = new Site(random.stream('site'));
   const [replaced, other] = shuffled(random, site.nodes) as [string, string];
@@ -159,6 +194,21 @@ export const PROCEDURE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
     tries: 'an operator forces a quorum while the missing nodes are off, and they boot later, cut off at first',
     share: 0.05,
     draw: forcedQuorum,
+  },
+  'tie-breaker-on-node': {
+    tries: 'three nodes shut down, and the one that also runs the tie-breaker does not boot again',
+    share: 0.01,
+    draw: tieBreakerOnNode,
+  },
+  'second-power-cut': {
+    tries: 'the power fails again after a forced quorum, and the forced node boots last on a working network',
+    share: 0.015,
+    draw: secondPowerCut,
+  },
+  'snapshot-rollback': {
+    tries: 'a standby is rolled back to a snapshot with memory, and the active node fails afterwards',
+    share: 0.015,
+    draw: snapshotRollback,
   },
   patching: {
     tries: 'a node is halted and rebooted while another voter is down, the voters return, and another node fails',

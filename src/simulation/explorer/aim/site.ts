@@ -43,6 +43,7 @@ interface SiteSpec {
   nodes?: number;
   onArbiterLoss?: 'surrender' | 'keep';
   isExclusive?: boolean;
+  hasTieBreakerOnNode?: true;
 }
 
 export class Site {
@@ -58,10 +59,11 @@ export class Site {
 
   constructor(random: Random, spec: SiteSpec = {}) {
     const nodes = spec.nodes ?? pickWeighted(random, [[8, 2], [7, 3], [2, 4], [3, 5]]); // prettier-ignore
-    const hasArbiter = chance(random, nodes === 2 ? 1 : nodes === 4 ? 0.6 : 0.2);
+    const hasArbiter = !spec.hasTieBreakerOnNode && chance(random, nodes === 2 ? 1 : nodes === 4 ? 0.6 : 0.2);
     this.#drawn = buildClusterFromSpec('procedure', {
       nodes,
       ...(hasArbiter && { arbiter: pick(random, ['etcd', 'disk'] as const) }),
+      hasTieBreakerOnNode: !hasArbiter && (spec.hasTieBreakerOnNode ?? chance(random.stream('tie-breaker'), 0.3)),
       quorum: { onArbiterLoss: spec.onArbiterLoss ?? pick(random, ['surrender', 'keep']) },
       timing: TIMING,
       packages:
