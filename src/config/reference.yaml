@@ -172,9 +172,10 @@ quorum:
   startWait: 10s
 
 # onTargetLoss: With `quorum: none`, what a node does that has lost both its peer and its ping targets. With
-#   `surrender`, it stops serving, because it may be the one that is cut off. With `keep`, it serves while it has a link,
-#   so a node that is cut off keeps answering on its side, as with keepalived. `baton init` and `baton import` write
-#   `keep`. The key is ignored with a quorum or fence agents. See docs/configuring/quorum.md. Default: `surrender`.
+#   `surrender`, it stops serving, because it may be the one that is cut off. With `keep`, it serves while it has a
+#   link, so a node that is cut off keeps answering on its side, as with keepalived. `baton init` and `baton import`
+#   write `keep`. The key is ignored with a quorum or fence agents. See docs/configuring/quorum.md.
+#   Default: `surrender`.
 onTargetLoss: surrender
 
 # fence: How a node without a lease is prevented from answering for virtual IPs. `gate` blocks the addresses with

@@ -225,8 +225,8 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/announce/conflict-probe.ts',
-        find: '    if (known !== undefined) sendProbe(',
-        replace: '    if (known === null) sendProbe(',
+        find: '    if (known !== undefined) sendConflictProbe(',
+        replace: '    if (known === null) sendConflictProbe(',
       },
     ],
     caughtBy: ['S9'],

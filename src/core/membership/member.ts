@@ -83,6 +83,7 @@ import { membershipKind } from './quorum-switch.js';
 import { updateNewcomerStatus } from './newcomer.js';
 import { updateIsolation } from './isolation.js';
 import { forceLastNode } from './last-node.js';
+import { abandonRestoredRun, adoptTermAfterRollback } from './rollback.js';
 import { flushOutbox } from './outbox.js';
 import {
   countDroppedInput,
@@ -124,7 +125,6 @@ export {
   sourceNodeOfFailedRelay,
   sourceNodeOfRevertibleMove,
 } from './move-view.js';
-import { abandonRestoredRun, adoptTermAfterRollback } from './rollback.js';
 export { canRelayMove, describeMoveFallback, knowsDrainControl } from './relayed-move.js';
 export { placementReasons } from './reasons.js';
 

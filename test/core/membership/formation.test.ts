@@ -23,7 +23,7 @@ function register(change: Partial<ArbiterRecord> = {}): ArbiterRecord {
 
 function force(stand: MembershipBench, dryRun = false): string | null {
   const out: Action[] = [];
-  const refusal = member.forceStartCluster(stand.env, stand.state, stand.health, stand.now, dryRun, out);
+  const refusal = member.forceStartCluster(stand.env, stand.state, stand.health as never, stand.now, dryRun, out);
   stand.actions.push(...out);
   stand.sync();
   return refusal;
