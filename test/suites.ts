@@ -37,6 +37,7 @@ export const RELEASE_ONLY = [
   'test/companion/copy/rounds-kernel.test.ts',
   'test/companion/drill/drill-kernel.test.ts',
   'test/companion/metrics/cluster-kernel.test.ts',
+  'test/companion/notify/every-receiver-slow.test.ts',
   'test/companion/notify/incidents-slow.test.ts',
   'test/companion/notify/outage-mail-slow.test.ts',
   'test/companion/notify/receivers-kernel.test.ts',

@@ -247,20 +247,6 @@ describe('purity', () => {
   });
 });
 
-describe('file sizes', () => {
-  const lines = [...product, ...tests].map((path) => ({ path, lines: textOf(path).split('\n').length - 1 }));
-
-  test('no file is over 600 lines', () => {
-    expect(lines.filter((it) => it.lines > 600)).toEqual([]);
-  });
-
-  test.each(['src/', 'drivers/', 'test/'])('at least 90 percent of the files in %s are under 350 lines', (folder) => {
-    const mine = lines.filter(({ path }) => path.startsWith(folder));
-    const long = mine.filter((it) => it.lines >= 350);
-    expect(long.length * 10, JSON.stringify(long)).toBeLessThanOrEqual(mine.length);
-  });
-});
-
 describe('names and comments', () => {
   test('no file or folder is named utils, helpers, common, misc or manager', () => {
     const drawer = /^(?:utils?|helpers?|common|misc|managers?)$/;

@@ -384,7 +384,7 @@ export class Daemon {
   }
 
   /** Delivers an input from the client programs on this host that have asked to be warned before a package moves. */
-  handleListenersInput(input: MoveListenerInput): void {
+  handleMainThreadInput(input: MoveListenerInput | (Input & { kind: 'delivery-changed' })): void {
     this.#handleInput(input);
   }
 

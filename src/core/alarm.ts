@@ -1,6 +1,13 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
 import type { Ms } from './input.js';
-import type { PortEvidence, ProbeEvidence, QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type {
+  Doubt,
+  PortEvidence,
+  ProbeEvidence,
+  QuorumWait,
+  ReachabilityEvidence,
+  StandbyFault,
+} from './status-details.js';
 import type { Reason } from './reason.js';
 import type { LinkFaultStatus } from './link-status.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
@@ -17,6 +24,7 @@ export interface PlacementFacts {
   reasons: Reason[];
   /** The node on which the package stays, if it cannot leave and is not stopped. */
   staysOn?: string;
+  doubt?: Doubt;
 }
 
 /** The facts that each alarm states. Those with a name from `AlarmSubject` become its `about`, and the others its `details`. */

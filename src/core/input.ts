@@ -452,6 +452,8 @@ export type Input =
   | { kind: 'file-read'; id: ConfigTextId; reading: ConfigReadResult | null }
   /** The file on disk is no longer the draft that the daemon found at startup. */
   | { kind: 'draft-withdrawn' }
+  /** This node's notifications have begun or ceased to fail. */
+  | { kind: 'delivery-changed'; isFailing: boolean }
   /**
    * The result of a `take-file` action, which activates a new configuration. The sockets, the netlink worker and the
    * nftables rules are ready for this configuration, which is active from now on.

@@ -14,7 +14,8 @@
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
 import type { Action } from './action.js';
-import type { ServiceFacts } from './service-fault.js';
+import { assessAvailability, findServiceFault, type AvailabilityRecord, type ServiceFacts } from './availability.js';
+import { currentReports, observePackage } from './placement/observation.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import type { PathTableStatus } from './link-status.js';
@@ -139,6 +140,19 @@ export class Node {
     return ownPackageHealth(this.#env, this.state.health, pkg);
   }
 
+  /**
+   * Returns one package's record at a cost that allows a call after each step, or null without a cluster state. It omits
+   * the doubts about the quorum and about answered clients, which do not change whether an outage counts.
+   */
+  availability(now: Ms, pkg: Package): AvailabilityRecord | null {
+    const document = membership.clusterState(this.state.membership);
+    if (document === null) return null;
+    const context = this.#context(this.state.packages, now, []);
+    const facts = observePackage(context, currentReports(context, document), pkg);
+    if (facts.state === 'running') facts.fault = findServiceFault(this.serviceFacts(now, pkg, facts.node!));
+    return assessAvailability(facts);
+  }
+
   /** Returns the part of the status that decides whether clients are served, for one package that runs on `node`. */
   serviceFacts(now: Ms, pkg: Package, node: string): ServiceFacts {
     const { state } = this;
@@ -159,6 +173,7 @@ export class Node {
       priorities: failures && packagePrioritiesStatus(failures, pkg),
       provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[pkg.name]?.provider,
       reachability: state.reachability.packages[pkg.name]?.finding,
+      ports: undefined,
       hasAlarm: (what) => `${what} ${pkg.name}` in state.packages.alarms,
       local: isHere ? takeover.localServiceFacts(env, state.takeover, now, pkg) : null,
     };

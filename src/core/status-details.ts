@@ -2,6 +2,27 @@
 import type { HealthReason, NicHealth } from './nic-health.js';
 import type { ServicePort } from './probe-io.js';
 
+/** Why a node that does not report running the package may be serving it nevertheless. */
+export type SilenceDoubt =
+  /** Its daemon is in an announced restart. */
+  | 'restarting'
+  /** The coordinator leaves the package there although nothing prevents a failover, so it probably hears the node. */
+  | 'heard-by-coordinator'
+  /** Rule O2: it last reported that its gate stays open without a lease. */
+  | 'unleased'
+  /** With `fence: none`, nothing stops its kernel. */
+  | 'unfenced'
+  /** With `quorum: none`, it needs no lease from this node. */
+  | 'needs-no-lease';
+
+export type Doubt =
+  | SilenceDoubt
+  | 'maintenance'
+  | 'other-software'
+  | 'not-member'
+  | 'quorum-elsewhere'
+  | 'clients-answered';
+
 export type QuorumWaitCode =
   | 'state-directory'
   | 'ping-target'

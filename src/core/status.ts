@@ -11,7 +11,7 @@ import type { Reason } from './reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './link-status.js';
 import type { Revision, RevisionOrigin } from './revision.js';
-import type { PortStatus, QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type { SilenceDoubt, PortStatus, QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
 
 /**
  * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in
@@ -269,6 +269,8 @@ export interface PackageStatus {
   isStopped?: true;
   /** The package is not running because its addresses are left to other software, such as keepalived. */
   isServedByOther?: true;
+  /** Why a node that does not report running the package may be serving it. Versions up to 0.5.0 have only the next two fields. */
+  mayServe?: SilenceDoubt;
   /** This node does not hear the package's node, but the coordinator has seen no reason for a failover. */
   isOnUnheardNode?: true;
   /** The package's node is silent, and `quorum: none` allows it to go on serving without this node. */
@@ -382,6 +384,8 @@ export interface MembershipStatus {
   fences: { node: string; state: 'due' | 'under-way' | 'failed' | 'shut' | 'opening'; agent?: string; text?: string }[];
   /** The failing readiness tests of each online node that has any. Absent if there are none. */
   failedTests?: Record<string, ReadinessTest[]>;
+  /** The nodes whose notifications were failing when they were last heard. Absent if there are none. */
+  cannotNotify?: string[];
   /** Whether this node is a voter. A node that has lost its stored state is not one until it is added again. */
   hasVote: boolean;
   leaseLeftMs: Ms | null;

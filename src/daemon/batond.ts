@@ -29,6 +29,7 @@ import { isDeepEqual } from '../core/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import { stopTimeoutMs } from '../core/takeover/stop-limits.js';
 import { buildCommit, packageVersion } from '../config/version.js';
+import { readLastAliveTime } from './logging/uptime-log.js';
 import { DaemonAlarms } from './alarms.js';
 import { MainThreadServices } from './main-thread-services.js';
 import { ControlServer } from './control/control-server.js';
@@ -106,7 +107,12 @@ async function prepareStartup(options: DaemonOptions): Promise<PreflightResult> 
 class Daemon {
   readonly #options: DaemonOptions;
   readonly #node: string;
-  readonly #alarms = new DaemonAlarms((entry) => this.#journal.add(entry));
+  readonly #alarms = new DaemonAlarms((entry) => {
+    this.#journal.add(entry);
+    const isFailing = entry.event === 'alarm-raised';
+    if (entry.cause === 'notify')
+      this.#engine.send({ ask: 'delivery', input: { kind: 'delivery-changed', isFailing } });
+  });
   readonly #journal: Journal;
   readonly #runners: MainThreadActionRunner;
   readonly #hooks: HookRunner;
@@ -143,6 +149,7 @@ class Daemon {
       this.#log.warn(`batond cannot update its stop timeout in systemd: ${message}`),
     );
 
+    const lastAliveAt = readLastAliveTime(stateDir);
     this.#journal = new Journal(stateDir, node, this.#alarms.reporter('state-directory', { path: stateDir }));
     this.#journal.follow((line) => logEvent(this.#log, line));
     // The event log is flushed even if this thread crashes.
@@ -174,7 +181,13 @@ class Daemon {
     );
     this.#engine = new EngineHandle(
       threads,
-      engineSettings(options, ready, { runs, hookStates, keepalivedPackages, leased: this.#leased.read() }),
+      engineSettings(options, ready, {
+        runs,
+        hookStates,
+        keepalivedPackages,
+        lastAliveAt,
+        leased: this.#leased.read(),
+      }),
       (entry) => this.#journal.add(entry),
       () => this.#log,
     );
@@ -396,7 +409,7 @@ class Daemon {
 function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
   ready: PreflightResult,
-  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'keepalivedPackages' | 'leased'>,
+  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'keepalivedPackages' | 'leased' | 'lastAliveAt'>,
 ): EngineSettings {
   const { cluster, node, keys, record, inherited, draft } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };

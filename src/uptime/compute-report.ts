@@ -167,6 +167,7 @@ function packageReport(
 
 function outageOf({ before, marks, after }: Observation): Omit<Outage, 'time' | 'ms'> {
   const [first, end] = [marks[0]!, after?.kind === 'served' ? after.marks[0] : undefined];
+  if (first.cause === 'host-off') return { bound: 'at-most', cause: first.cause, text: first.text! };
   // If the package was placed on a node again, prefer the coordinator's reason for that, which is more informative than
   // the first observed symptom.
   const hasNewPlacement = end !== undefined && before?.kind === 'served' && end.epoch !== before.marks[0]!.epoch;

@@ -57,7 +57,7 @@ export function collectPackageHistories(runs: readonly DaemonRun[], now: Ms): Ma
     for (const line of run.lines) {
       if (!isAvailabilityChangeEntry(line)) continue;
       const marks = histories.get(line.package) ?? [];
-      const at = Math.max(run.from, phaseStartTime(line));
+      const at = Math.max(line.cause === 'host-off' ? (marks.at(-1)?.at ?? run.from) : run.from, phaseStartTime(line));
       marks.push({ ...line.evidence, at, phase: line.to, cause: line.cause, node: line.peer });
       histories.set(line.package, marks);
       mentioned.add(marks);

@@ -25,7 +25,7 @@ export interface MergedInterval extends Omit<PackageAvailabilityInterval, 'marks
  * while any node saw it down, unless another node knew better.
  */
 export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
-  const pending = views.map(({ node: observer, intervals }) =>
+  const pending = [...views, ...blackouts(views)].map(({ node: observer, intervals }) =>
     intervals
       .map((it, i): Observation => ({ ...it, observer, before: intervals[i - 1], after: intervals[i + 1] }))
       .reverse(),
@@ -49,6 +49,28 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
     from = to;
   }
   return merged;
+}
+
+/** Returns a view for each period in which every node of the package has shown that it was off, which no node could observe. */
+function blackouts(views: readonly NodeView[]): NodeView[] {
+  const periods = views.flatMap(({ node, intervals }) =>
+    intervals.flatMap(({ marks, to }, i) => {
+      const mark = marks.find(({ cause }) => cause === 'host-off');
+      const wasUnwatched =
+        intervals[i - 1]?.kind === 'halted' ||
+        marks.some(({ cause }) => cause === 'kept' || cause === 'address-in-use');
+      return mark === undefined || wasUnwatched ? [] : { node, mark, to };
+    }),
+  );
+  return periods.flatMap(({ mark }) => {
+    const from = mark.at;
+    const ends = mark.nodes?.map(
+      (node) => periods.find((it) => it.node === node && it.mark.at <= from && it.to > from)?.to ?? from,
+    );
+    const to = Math.min(...(ends ?? [from]));
+    const marks = [{ at: from, phase: 'down' as const, cause: mark.cause, text: 'all its nodes were off' }];
+    return to > from ? { node: '', intervals: [{ kind: 'out' as const, from, to, marks }] } : [];
+  });
 }
 
 /**

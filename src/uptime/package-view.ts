@@ -1,6 +1,5 @@
 /** Read-only queries for a package's current condition in a node's state. */
 import type { AlarmName } from '../core/cause.js';
-import type { Package } from '../config/cluster.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
@@ -8,8 +7,8 @@ import { compareVersions, type Placement, type StateVersion } from '../core/memb
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
 import type { LocalPackageState } from '../core/environment.js';
-import type { ServiceFault } from '../core/service-fault.js';
-import { isLeftToOtherSoftware } from '../core/placement/other-software.js';
+import type { AvailabilityRecord } from '../core/availability.js';
+import type { Doubt } from '../core/status-details.js';
 import type { PackageAvailabilityPhase } from './service.js';
 
 /** A node that serves a package, and the epoch, which numbers that assignment of the package to a node. */
@@ -53,29 +52,6 @@ export function findPackageDownAlarm(node: Node, name: string): Alarm | undefine
   );
 }
 
-export function isServedByOther(node: Node, name: string): boolean {
-  const orders = node.state.membership.record.document?.orders;
-  return (
-    orders !== undefined &&
-    isLeftToOtherSoftware(node.options.node, node.state.jobs[name], orders) &&
-    runningNode(node, name) === null
-  );
-}
-
-/** Rule O2: returns whether a silent peer last reported that its gate stays open, and nobody has replaced it yet. */
-function mayBeServedUnleased({ state, options }: Node, name: string): boolean {
-  const { peers, record } = state.membership;
-  const placement = record.document?.placements[name];
-  const job = state.jobs[name];
-  if (placement?.state !== 'run' || record.document!.restarts !== undefined) return false;
-  if (placement.node === options.node && job?.state !== 'suspended' && isSameEpoch(job?.epoch, placement.epoch))
-    return false;
-  return Object.values(peers).some(
-    ({ health, healthFlags, standing }) =>
-      health === 'lost' && healthFlags.outlastsLease && standing?.jobs[name]?.state === 'running',
-  );
-}
-
 /** Returns the interfaces that this node can use for the network. */
 export function ownNics({ cluster, options, state }: Node, net: string): string[] {
   const { active, refused } = state.takeover.nets[net] ?? {};
@@ -84,13 +60,12 @@ export function ownNics({ cluster, options, state }: Node, net: string): string[
   return own === undefined ? [] : [own.primary, ...own.standby];
 }
 
-/** Returns the node that runs the package, whether or not clients can use it there. */
-export function runningNode(node: Node, name: string): ServingNode | null {
+/** Returns the node that runs the package, once it has reported that itself under the current epoch. */
+export function confirmedRunner(node: Node, name: string): ServingNode | null {
   const own = node.state.jobs[name];
   if (own?.state === 'running' && own.epoch !== null) return { node: node.options.node, epoch: own.epoch };
   const placement = currentPlacement(node, name);
-  // Check the source node (`giver`) of a move in progress too, because it keeps serving until the coordinator orders it
-  // to release the package.
+  // The source node (`giver`) of a move keeps serving until the coordinator orders it to release the package.
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
     const job = packageStateOnNode(node, place.node, name);
@@ -100,25 +75,24 @@ export function runningNode(node: Node, name: string): ServingNode | null {
   return null;
 }
 
-/**
- * Returns the availability state, such as `starting` or `down`, of a package that no node serves. `former` is the node
- * that served it last, and `fault` says why it is not served if it is running.
- */
-export function phaseOfUnservedPackage(
+/** With these doubts, the package is meant to be served without batond. The values are the causes in the log. */
+export const UNWATCHED: Partial<Record<Doubt, string>> = {
+  maintenance: 'kept',
+  unleased: 'kept',
+  'other-software': 'address-in-use',
+};
+
+/** Maps the record of a package that no node serves to a phase of the log. `former` is the node that served it last. */
+export function phaseOf(
   node: Node,
-  pkg: Package,
+  name: string,
+  record: AvailabilityRecord | null,
   former: ServingNode | null,
-  fault: ServiceFault | null,
 ): PackageAvailabilityPhase {
-  const { name, enabled } = pkg;
-  const orders = node.state.membership.record.document?.orders;
-  const order = orders?.packages[name];
+  if (record === null || (record.doubt !== null && record.doubt in UNWATCHED)) return 'unknown';
+  if (record.state === 'stopped') return 'halted';
+  const { fault } = record;
   const placement = currentPlacement(node, name);
-  // In maintenance mode (`kept`) the package's availability is unknown, because packages keep running even without
-  // their daemons.
-  if (orders === undefined || orders.kept !== undefined) return 'unknown';
-  if (orders.clusterHalted || order?.halted || (!placement && !(order?.enabled ?? enabled))) return 'halted';
-  if (isServedByOther(node, name) || mayBeServedUnleased(node, name)) return 'unknown';
   if (placement?.node == null || findPackageDownAlarm(node, name)) return 'down';
   const hasNewPlacement = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
   if (fault !== null) return hasNewPlacement && fault.cause === 'provider' ? 'starting' : 'down';

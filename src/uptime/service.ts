@@ -31,6 +31,8 @@ export type AvailabilityChangeEvidence = {
    * attempt.
    */
   fromOnset?: true;
+  /** With the cause `host-off`, the nodes that can run the package. */
+  nodes?: string[];
   text?: string;
 };
 

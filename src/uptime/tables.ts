@@ -12,6 +12,7 @@ export interface ReportTable {
 const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   'not-seen-yet': 'this node had no information about the package yet',
   'no-daemon': 'batond was not running on this node, or had just started',
+  'host-off': 'this node was off, or had just booted',
   'no-quorum': 'this node had no quorum; the package was either down or served by nodes that this node could not reach',
   'own-stall': 'batond was paused or starved of CPU time on this node',
   unheard: 'the active node sent no heartbeats, but may have kept serving clients',

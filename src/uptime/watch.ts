@@ -4,7 +4,12 @@
  * module therefore observes the state machine after each step, without influencing it.
  */
 import type { Action } from '../core/action.js';
-import { findServiceFault, type ServiceFacts, type ServiceFault } from '../core/service-fault.js';
+import {
+  findServiceFault,
+  type AvailabilityRecord,
+  type ServiceFacts,
+  type ServiceFault,
+} from '../core/availability.js';
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
@@ -53,8 +58,6 @@ interface PackageTrack {
   /** Whether the cluster state requires that node to release the package. */
   isLeaving: boolean;
   isUnheard: boolean;
-  /** Until this time, the silence of the package's node may still be an announced restart of its daemon. */
-  restartUntil?: Ms;
   /** The epoch of the relayed move that takes the package away from `server`, if there has been one. */
   relayEpoch?: StateVersion;
   /**
@@ -62,6 +65,8 @@ interface PackageTrack {
    * `server`.
    */
   announced: { node: string; at: Ms } | null;
+  /** The package's record when it was last examined. */
+  record: AvailabilityRecord | null;
   /** Why the package was running but not served when it was last examined. */
   fault: ServiceFault | null;
   /** The restart of a program that is about to end the present outage. */
@@ -73,6 +78,7 @@ const isMoving = (track: PackageTrack): boolean =>
 
 export class PackageAvailabilityLogger {
   readonly #node: Node;
+  readonly #absentMs: Ms | undefined;
   readonly #repairs = new RecoveryWithoutFailoverTracker();
   readonly #quickRestarts = new QuickRestartTracker();
   readonly #pendingEntries: AvailabilityChangeEntry[] = [];
@@ -86,7 +92,9 @@ export class PackageAvailabilityLogger {
   #resumedAt: Ms | null = null;
   #now: Ms = 0;
 
-  constructor(node: Node) {
+  /** `absentMs` is the time since the previous daemon's last sign of life, if there was one. */
+  constructor(node: Node, absentMs?: Ms) {
+    this.#absentMs = absentMs;
     this.#node = node;
     this.#changed = new ChangedPackageTracker(node);
   }
@@ -100,6 +108,10 @@ export class PackageAvailabilityLogger {
     this.#now = now;
     if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
     this.#changed.read(actions);
+    // A boot empties the run directory.
+    if (input.kind === 'started' && input.bootMark === null && input.run === null && this.#absentMs !== undefined)
+      for (const track of this.#tracks.values())
+        this.#logPhase(track, 'unknown', 'host-off', now - this.#absentMs, { nodes: [...track.pkg.nodes] });
     // A node that was stalled for this long has missed what the other nodes did.
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2) {
       for (const track of this.#tracks.values()) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
@@ -166,6 +178,7 @@ export class PackageAvailabilityLogger {
       isLeaving: false,
       isUnheard: false,
       announced: null,
+      record: null,
       fault: null,
       repair: null,
     };
@@ -200,14 +213,19 @@ export class PackageAvailabilityLogger {
   }
 
   #updateTrack(track: PackageTrack): void {
-    const runner = sight.runningNode(this.#node, track.pkg.name);
+    const runner = sight.confirmedRunner(this.#node, track.pkg.name);
     const earlierFault = track.fault;
-    track.fault = runner && findServiceFault(this.#node.serviceFacts(this.#now, track.pkg, runner.node));
+    track.record = this.#node.availability(this.#now, track.pkg);
+    // A node that is about to stop the package keeps its fault, although the record has moved on.
+    const isRecorded = track.record?.node === runner?.node && (track.record?.state === 'up' || track.record?.fault);
+    track.fault = runner && (isRecorded ? track.record!.fault : earlierFault);
     const server = track.fault === null ? runner : null;
     // An announcement brings no client back while the package has a fault on the node that sent it.
     if (server === null && track.announced?.node === runner?.node) track.announced = null;
     if (track.phase === 'served' && server?.node !== track.server?.node) {
-      if (!this.#isServedThroughRelay(track) && !this.#isMoveCalledOff(track)) this.#endService(track);
+      // After a move that is called off, the node serves on before it reports the new epoch.
+      const hasStayed = track.record?.state === 'up' && track.record.node === track.server!.node;
+      if (!hasStayed && !this.#isServedThroughRelay(track)) this.#endService(track);
       else if (server === null) return;
     }
     if (server === null) return this.#updateUnserved(track);
@@ -233,14 +251,6 @@ export class PackageAvailabilityLogger {
     return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
 
-  /** Returns whether the package is placed again on the node that never stopped it, which has yet to report the new epoch. */
-  #isMoveCalledOff({ pkg, server, fault }: PackageTrack): boolean {
-    const placement = sight.currentPlacement(this.#node, pkg.name);
-    if (fault !== null || placement?.state !== 'run' || placement.node !== server!.node) return false;
-    const job = sight.packageStateOnNode(this.#node, server!.node, pkg.name);
-    return job?.state === 'running' && sight.isSameEpoch(job.epoch, server!.epoch);
-  }
-
   #beginService(track: PackageTrack, server: sight.ServingNode, fault: ServiceFault | null): void {
     const announcedAt = track.announced?.node === server.node ? track.announced.at : null;
     const isExact = announcedAt !== null || server.node === this.#node.options.node;
@@ -248,7 +258,6 @@ export class PackageAvailabilityLogger {
     const { cause, text } = repair ?? this.#reason(track, server.node !== track.server?.node);
     const recoveredAt = fault && this.#recoveredAt(track, server.node, fault);
     Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false, repair: null });
-    delete track.restartUntil;
     this.#logPhase(track, 'served', cause, recoveredAt ?? announcedAt ?? this.#now, {
       epoch: formatStateVersion(server.epoch),
       ...(!isExact && { byBeat: true }),
@@ -294,7 +303,7 @@ export class PackageAvailabilityLogger {
     const answeredAt = reachability.silentNodes[node]?.answeredAt ?? track.sureAt;
     const at =
       peer !== undefined && (track.isUnheard || track.isLeaving) ? Math.max(track.sureAt, answeredAt) : this.#now;
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
+    const phase = sight.phaseOf(this.#node, name, track.record, track.server);
     // With `fence: none`, no lease ends the service of a kernel that still answers, so there may be no outage at all.
     const mayStillServe = this.#node.cluster.fence === 'none' && isSilentNodeAnswering(reachability, node, this.#now);
     if (track.isUnheard && mayStillServe && isOutagePhase(phase))
@@ -312,24 +321,24 @@ export class PackageAvailabilityLogger {
         this.#logPhase(track, 'unknown', 'no-quorum', Math.max(this.#aloneSince!, track.since));
       return;
     }
-    const phase = sight.phaseOfUnservedPackage(this.#node, track.pkg, track.server, track.fault);
+    const phase = sight.phaseOf(this.#node, name, track.record, track.server);
     const placement = sight.currentPlacement(this.#node, name);
     // Only a node that still runs the package can relay its clients, so its silence was no proof of an outage.
     const isRelaying =
       placement?.giver?.relay === 'run' && sight.isSameEpoch(placement.giver.epoch, track.server?.epoch);
     if (track.isUnheard && isOutagePhase(track.phase) && track.cause === 'unheard' && isRelaying)
       return this.#logPhase(track, 'unknown', 'unheard', track.since);
-    const isRestarting = this.#isRestarting(track, placement?.node ?? '');
+    const isUnfenced = track.record?.doubt === 'unfenced';
+    // A node that has announced a stop and then hangs has not stopped.
+    if (isUnfenced && !track.isUnheard && (track.phase === 'halting' || track.cause === 'lease-over'))
+      return this.#logPhase(track, 'unknown', 'unheard', track.since);
+    if (isUnfenced && track.phase === 'unknown' && track.cause === 'unheard') return;
     const isReported = sight.findPackageDownAlarm(this.#node, name) !== undefined || track.fault !== null;
-    const isSurelyDown = isReported && !isRestarting;
+    const isSurelyDown = isReported && track.record?.state === 'down';
     // A package that starts after a stop, or that a newly started daemon adopts, has no outage unless an alarm reports
     // one.
     if (isOutagePhase(phase) && !isOutagePhase(track.phase) && !isSurelyDown) return;
-    // The alarm that the package is down does not alone prove that it is gone. During a daemon restart, the alarm stays
-    // raised until the new daemon has adopted the running package.
-    // With `fence: none`, nothing keeps the kernel of a silent node from serving.
     const isSilent = placement?.node != null && !sight.packageStateOnNode(this.#node, placement.node, name);
-    const isUnfenced = this.#node.cluster.fence === 'none';
     const isGone = isSurelyDown && !isUnfenced && (isSilent || placement?.node == null);
     const isUnheard =
       track.server === null
@@ -338,23 +347,8 @@ export class PackageAvailabilityLogger {
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;
     // Other software is found only some time after the package's first start was due, but has been serving all along.
-    const wasMistaken = track.server === null && isOutagePhase(track.phase) && sight.isServedByOther(this.#node, name);
+    const wasMistaken = track.server === null && isOutagePhase(track.phase) && track.record?.doubt === 'other-software';
     this.#logUnserved(track, phase, wasMistaken ? track.since : this.#now);
-  }
-
-  /** The coordinator can record the end of a restart before the new daemon's heartbeats reach this node. */
-  #isRestarting(track: PackageTrack, node: string): boolean {
-    const { record, peers } = this.#node.state.membership;
-    if (record.document?.restarts?.[node] !== undefined) {
-      track.restartUntil = Infinity;
-      return true;
-    }
-    const until = Math.min(track.restartUntil ?? -Infinity, this.#now + this.#node.cluster.timing.nodeTimeoutMs);
-    const health = peers[node]?.health;
-    track.restartUntil = health === 'left' || health === 'lost' ? until : -Infinity;
-    if (this.#now >= track.restartUntil) return false;
-    this.#changed.add(track.pkg.name);
-    return true;
   }
 
   #logUnserved(
@@ -372,8 +366,7 @@ export class PackageAvailabilityLogger {
   }
 
   #whyUnserved(track: PackageTrack, phase: PackageAvailabilityPhase): { cause: string; text?: string } {
-    if (phase === 'unknown')
-      return { cause: sight.isServedByOther(this.#node, track.pkg.name) ? 'address-in-use' : 'kept' };
+    if (phase === 'unknown') return { cause: sight.UNWATCHED[track.record?.doubt ?? 'maintenance']! };
     if (phase === 'halted') return { cause: 'operator' };
     const { name } = track.pkg;
     const placement = sight.currentPlacement(this.#node, name);

@@ -81,7 +81,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     });
     expect((await report('beta')).outages).toMatchObject([{ cause: 'provider-unconfirmed', lasts: true }]);
     expect(currentConditions((await lab.status('beta'))!)).toContainEqual(
-      expect.objectContaining({ event: 'package-down', countsAfterMs: 15_000 }),
+      expect.objectContaining({ event: 'package-down', delayMs: 15_000 }),
     );
     api.delayMs = 0;
     api.applyHeld();

@@ -1,6 +1,10 @@
 /** The watch runs in the engine's thread, where an error ends batond. So it meets the explorer's injections, too. `BATON_REPEAT` multiplies the number of seeds. */
+import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { loadScenario } from '../../src/simulation/load.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 import { Node } from '../../src/core/node.js';
 import { PackageAvailabilityLogger } from '../../src/uptime/watch.js';
 import { repetitions } from '../repetitions.js';
@@ -13,6 +17,11 @@ test('S24: a move that follows a restart of the active daemon is no outage for a
 
 test('S24: the end of a restart is no outage for a node that has declared the restarting node offline', async () => {
   expect((await exploreSeed(742_995)).violations).toEqual([]);
+});
+
+test('S24: a package that a hung node without a fence still serves is not called down', async () => {
+  const scenario = loadScenario(fileURLToPath(new URL('unfenced-pause.yaml', import.meta.url)));
+  expect(await runScenario(scenario, new SimulatorLab())).toMatchObject({ failures: [] });
 });
 
 test.each(SEEDS)('seed %i: the uptime watcher never throws and does not change the simulation trace', async (seed) => {

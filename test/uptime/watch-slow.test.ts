@@ -73,6 +73,21 @@ test.each<[string, object, FaultScript, string, string?]>([
   }
 });
 
+test.each([
+  ['counts as an outage', NODES, [{ cause: 'host-off', bound: 'at-most' }]],
+  ['stays unknown while one of them has not shown that it was off', ['alpha', 'gamma'], []],
+])('a power cut of all nodes %s', async (_, returning, expected) => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario({}));
+  await cluster.pass(3000, false);
+  for (const node of NODES) await cluster.lab.injectFault(off(node));
+  await cluster.pass(20_000, false);
+  for (const node of returning) await cluster.lab.clearFault(off(node));
+  await cluster.pass(8000, false);
+  const outages = cluster.report('alpha').packages[0]!.outages.filter(({ ms }) => ms > 20_000);
+  expect(outages).toMatchObject(expected);
+  for (const { ms } of outages) expect(Math.abs(ms - Math.max(...cluster.gaps()))).toBeLessThan(500);
+});
+
 const CHECKED = { checks: [{ tcp: 80, every: '1s', timeout: '500ms', fall: 3, rise: 2 }] };
 const serviceOff = (node: string): Fault => ({ fault: 'service-off', node, package: 'web' });
 
@@ -188,7 +203,7 @@ test('a weighted command that a restarted daemon has never seen passing neither 
   const restarted = (await cluster.lab.status('alpha'))!;
   const [service] = serviceStates(restarted);
   expect(service).toMatchObject({ node: 'alpha', state: 'degraded', severity: 'warning' });
-  expect(isOutageOver(service!, restarted.packages[0]!)).toBe(false);
+  expect(isOutageOver(restarted, restarted.packages[0]!)).toBe(false);
   expect(serviceStates((await cluster.lab.status('beta'))!)).toMatchObject([{ state: 'down' }]);
 });
 

@@ -63,7 +63,7 @@ export const PACKAGE_METRICS: readonly StatusMetric[] = [
     samples: ({ status }) =>
       serviceStates(status).map(({ name, state, severity }) => [
         { package: name },
-        state === 'stopped' || state === 'unknown' ? null : severity !== 'critical',
+        state === 'stopped' || state === 'unknown' ? null : state !== 'down' && severity !== 'critical',
       ]),
   },
   {

@@ -5,13 +5,12 @@
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
-import { causeTraits } from '../../core/placement-causes.js';
+import type { Reason } from '../../core/reason.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { fixSentence } from '../../render/alarm/fix.js';
-import { onlineNodeNames } from '../../render/alarm/heard.js';
+import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
 import {
   hasNodeAlarm,
-  isOutageOver,
   proofToEndOutage,
   type OutageProof,
   serviceStates,
@@ -19,54 +18,47 @@ import {
   type ServiceState,
 } from '../../render/alarm/service-state.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
-import type { Fact } from '../../render/diagnosis/fact.js';
+import { traitsOf, type Fact } from '../../render/diagnosis/fact.js';
 import type { Advice } from '../../render/diagnosis/finding.js';
+import { trunkThatSilenced } from '../../render/diagnosis/path-findings.js';
 import { toleratedFindings } from '../../render/diagnosis/tolerated-findings.js';
 import type { NotificationContent } from './message.js';
 import { impactText, outageSubject } from './wording.js';
 
 /** A problem that gets one message when it begins and another when it ends. */
 export interface Condition extends NotificationContent {
-  /** Identifies the problem within incidents. It is absent if another condition tells people the same. */
-  key?: string | undefined;
-  /** Identifies the problem as a single event. It is absent if only another node reports it as one. */
+  key: string;
+  /** The key from which the IDs of its single events derive. It is absent if only another node reports it as one. */
   eventKey?: string | undefined;
   /** Whether several nodes see the problem, so that only one of them may report it. */
   isShared: boolean;
-  since: Ms;
+  /** Whether it is a fault of this node's own interface or check. Each node reports those as single events itself. */
+  isOwn?: boolean;
+  /** Whether incidents leave it out, because other messages tell people the same. */
+  isSingleOnly?: boolean | undefined;
+  /** Whether another problem tells all receivers the same. That does not end it if it has been reported. */
+  isRedundant?: boolean;
+  since?: Ms | undefined;
   /** The subject of the recovery. */
   over: string;
   /** How long the problem must last before it is reported, if that is longer than the default. */
-  countsAfterMs?: Ms | undefined;
+  delayMs?: Ms | undefined;
   /** The key of the condition from which this one follows. */
   cause?: string | undefined;
+  /** Whether it is a dead part of the network, which explains the problems of several nodes. */
+  isCommonCause?: boolean;
   /** Whether this is the outage of a package, as opposed to an alarm about it. */
   isOutage?: true;
   /** What must work again before the problem counts as over. */
-  proof?: OutageProof;
+  proof?: OutageProof | undefined;
 }
 
 type Naming = Pick<Condition, 'event' | 'key' | 'eventKey'> & Partial<Condition>;
 
-/** How long a package may take to start after a failure, and to move or start on request, before that counts as an outage. */
+/** How long a package may take to start after a failure before that counts as an outage. */
 export const FAILOVER_TAKES_MS = 15_000;
-export const PLANNED_TAKES_MS = 120_000;
-/** Servers take different times to boot after a power cut, and their networks take time to come up. */
-const BOOT_GRACE_MS = 60_000;
 /** Work on a node that is out of service stops its services and interfaces. */
 const WORK_TAKES_MS = 3_600_000;
-
-/** Incidents leave these alarms out. The outage covers the first three, and drills and copies have their own messages. */
-const COVERED: readonly NotifyEvent[] = [
-  'package-down',
-  'check-failed-nowhere-to-go',
-  'net-down-nowhere-to-go',
-  'drill',
-  'copy',
-];
-/** Each of these alarms is one problem, whatever it is about. */
-const SINGLE =
-  /^(?:no-quorum|node-copied|heartbeats-blocked|rerouted|cabling|arbiter-.*|(?:un)?fencing-failed|notify|companion)$/;
 
 export function currentConditions(status: NodeStatus): Condition[] {
   // Nothing that happens to a removed node concerns the cluster, and nobody would report its end.
@@ -88,11 +80,12 @@ export function currentConditions(status: NodeStatus): Condition[] {
       node: fact.about.node,
       package: fact.about.package,
       isShared: true,
-      since: fact.since ?? status.now,
-      ...(proof && { proof }),
+      since: fact.since,
+      delayMs: traitsOf(fact.kind).delayMs,
+      proof,
       ...naming,
     };
-    return [{ ...condition, countsAfterMs: graceForWork(status, condition) ?? condition.countsAfterMs }];
+    return [{ ...condition, delayMs: graceForWork(status, condition) ?? condition.delayMs }];
   };
   const listed = diagnose(status).flatMap((problem) => {
     const [own = [], ...related] = [problem, ...problem.related].map((finding) =>
@@ -103,7 +96,9 @@ export function currentConditions(status: NodeStatus): Condition[] {
     return [...own, ...related.flat().map((it) => (it.isOutage ? it : { ...it, cause: own[0]?.key ?? it.cause }))];
   });
   const tolerated = toleratedFindings(status).flatMap((finding) => translate(finding, finding, false));
-  return [...tolerated, ...listed];
+  // Every host behind a dead trunk or switch also loses its router.
+  const common = listed.find(({ isCommonCause }) => isCommonCause)?.key;
+  return [...tolerated, ...listed.map((it) => (it.event === 'no-way-out' && common ? { ...it, cause: common } : it))];
 }
 
 /** Returns null if the problem is not reported. */
@@ -117,45 +112,55 @@ function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlar
     const isOutage = service !== undefined && !isAboutToBeOutranked(packageOf(status, service));
     return isOutage ? { severity: 'critical', cause: `down ${service.name}` } : {};
   };
-  if (fact.service) {
-    if (fact.severity === 'critical') return nameOutage(status, fact.service);
-    // Nothing fails over in maintenance mode, so the death of the active node is very likely an outage.
-    const isDead = status.peers.some((it) => it.node === node && it.health === 'lost' && !it.isRestarting);
-    const isUnattended = isDead && fact.service.cause === 'maintenance';
-    return isUnattended ? { ...nameOutage(status, fact.service), severity: 'critical', eventKey: undefined } : null;
-  }
+  if (fact.service) return fact.severity === 'critical' ? nameOutage(status, fact.service) : null;
   switch (fact.kind) {
     case 'node-lost':
     case 'node-unheard':
     case 'node-stopped': {
       const keys = { key: `node ${node}`, eventKey: `node ${node}` };
-      if (fact.isOrdered) return { ...keys, event: 'node-stopped', severity: 'info' };
-      return { ...keys, event: 'node-lost', countsAfterMs: fact.kind === 'node-unheard' ? BOOT_GRACE_MS : undefined };
+      if (fact.isOrdered)
+        return { ...keys, event: 'node-stopped', severity: 'info', isSingleOnly: status.halted.includes(node!) };
+      const trunk = trunkThatSilenced(status, node!) && {
+        subject: `${fact.subject}, or a trunk has failed`,
+        isCommonCause: status.membership === null,
+      };
+      return { ...keys, event: 'node-lost', ...trunk };
     }
     case 'nic-down': {
       // Without packages, only the node itself knows whether the interface cuts off its own addresses.
       const isShared = status.membership !== null;
       const keys = { key: `nic ${nic} on ${node}`, eventKey: isOwn ? `nic ${nic}` : undefined };
-      return isOwn || isShared ? { ...keys, event: 'nic-down', isShared, ...causedOutage('network') } : null;
+      return isOwn || isShared ? { ...keys, event: 'nic-down', isShared, isOwn, ...causedOutage('network') } : null;
     }
     case 'check-failed': {
       const keys = { key: `check ${name} on ${node}`, eventKey: isOwn ? `check ${name}` : undefined };
-      return { ...keys, event: 'check-failed', ...causedOutage('check') };
+      return { ...keys, event: 'check-failed', isOwn, ...causedOutage('check') };
     }
     case 'paths-dead':
-      return { key: fact.key, eventKey: fact.key, event: 'path-degraded' };
+      return { key: fact.key, eventKey: fact.key, event: 'path-degraded', isCommonCause: true };
     case 'banned':
       return { key: `ban ${name} on ${node}`, event: 'program-failed' };
+    case 'no-standby': {
+      const { blockers } = status.packages.find((it) => it.name === name)!.ready!;
+      const isRedundant = fact.isOrdered || blockers.every((it) => isKnownToOperators(status, it));
+      return { key: fact.key, eventKey: fact.key, event: 'adoptive-not-ready', isRedundant };
+    }
     default:
       return isAlarm && Object.hasOwn(NOTIFY_EVENTS, fact.kind) ? nameAlarm(status, fact) : null;
   }
 }
 
+/** Returns whether the reason why a node is no standby follows from the configuration, or has a message that can arrive. */
+function isKnownToOperators(status: NodeStatus, blocker: Reason): boolean {
+  if (blocker.code === 'failover-limit' || blocker.code === 'no-listener') return false;
+  const node = ('node' in blocker && blocker.node) || '';
+  return !isNodeOnline(status, node) || !cannotNotify(status, node);
+}
+
 function nameAlarm({ node, nics, nets }: NodeStatus, { kind, about, scope, text }: Fact): Naming | null {
   const event = kind as NotifyEvent;
-  const subject = SINGLE.test(event)
-    ? ''
-    : (about.address ?? about.package ?? about.nic ?? about.net ?? about.peer ?? '');
+  const { isOneProblem, isSingleOnly } = traitsOf(kind);
+  const subject = isOneProblem ? '' : (about.address ?? about.package ?? about.nic ?? about.net ?? about.peer ?? '');
   const nic = nets.find(({ name }) => name === subject)?.carrier ?? subject;
   if (event === 'standby-unfit' && nics.some(({ name, health }) => name === nic && health !== 'up')) return null;
   const isShared = scope !== 'node' && event !== 'link-degraded';
@@ -163,7 +168,8 @@ function nameAlarm({ node, nics, nets }: NodeStatus, { kind, about, scope, text 
   return {
     event,
     eventKey,
-    key: COVERED.includes(event) ? undefined : eventKey,
+    key: eventKey,
+    isSingleOnly,
     isShared,
     node: isShared ? undefined : node,
     text: scope === 'cluster' ? text : `${node} reports: ${text}`,
@@ -176,7 +182,6 @@ function nameOutage(status: NodeStatus, service: ServiceState): Naming {
   const pkg = packageOf(status, service);
   // Only the active node knows the state of the programs, addresses and routes of a running package.
   const isShared = pkg.state !== 'running' || (cause !== 'program' && cause !== 'address' && cause !== 'route');
-  const isPlanned = cause === 'changing' && causeTraits(pkg.reasons?.[0]?.cause ?? 'operator').kind === 'planned';
   // The provider's delay is part of every move, including planned ones.
   const isPassing =
     cause === 'changing' || cause === 'provider' || (cause === 'program' && !isShared) || isAboutToBeOutranked(pkg);
@@ -187,7 +192,7 @@ function nameOutage(status: NodeStatus, service: ServiceState): Naming {
     isShared,
     isOutage: true,
     subject: outageSubject([service]),
-    countsAfterMs: isPlanned ? PLANNED_TAKES_MS : isPassing ? FAILOVER_TAKES_MS : undefined,
+    delayMs: isPassing ? FAILOVER_TAKES_MS : undefined,
   };
 }
 
@@ -195,7 +200,7 @@ function nameOutage(status: NodeStatus, service: ServiceState): Naming {
 function graceForWork({ node: self, halted, peers, membership }: NodeStatus, condition: Condition): Ms | undefined {
   const { event, node = '', severity } = condition;
   const isBooting = membership?.quorum === false && peers.some(({ health }) => health === 'unheard');
-  if (isBooting && halted.includes(self)) return BOOT_GRACE_MS;
+  if (isBooting && halted.includes(self)) return traitsOf('node-unheard').delayMs;
   return severity === 'warning' && event !== 'program-failed' && halted.includes(node) ? WORK_TAKES_MS : undefined;
 }
 
@@ -215,47 +220,26 @@ function adviceText({ fix, action }: Advice): string | undefined {
   return [command, action].filter(Boolean).join(' ') || undefined;
 }
 
-/** The key of the outage that a node reports while it stops. */
-export const LAST_NODE_KEY = 'last-node';
-
 /** Returns the outage that begins if the event says that the last node is stopping. No node will be left to observe it. */
 export function lastNodeOutage(
-  { event, cause, evidence, at }: JournalLine,
+  { event, cause, evidence }: JournalLine,
   status: NodeStatus,
-): { condition: Condition & { eventKey: string }; packages: string[] } | null {
+): { news: NotificationContent; over: string; awaits: string[] } | null {
   if (event !== 'node-stopping' || status.maintenance) return null;
   const { node } = status;
   const isAlone = cause === 'stop' && onlineNodeNames(status).length === 1;
   const lost = serviceStates(status).filter(({ state }) => state !== 'stopped' && state !== 'unknown');
   if ((!isAlone && evidence?.['isLast'] !== true) || lost.length === 0) return null;
   const down = lost.map((it): ServiceState => ({ ...it, state: 'down', reason: 'the last node is stopping' }));
-  const condition = {
-    eventKey: LAST_NODE_KEY,
+  const news = {
     event: 'package-down',
     severity: 'critical',
-    isShared: false,
-    since: at,
     node,
     package: lost.length === 1 ? lost[0]!.name : undefined,
     subject: `${outageSubject(down)}: the last node is stopping`,
     text: `batond is stopping on ${node}, and no other node can take over`,
     impact: servicesSummary(down),
     action: 'Run `systemctl start batond` on the nodes. Before a planned shutdown, run `baton cluster halt`.',
-    over: `The outage that began when ${node} stopped has ended`,
   } as const;
-  return { condition, packages: lost.map(({ name }) => name) };
-}
-
-/** Returns the packages whose outage, if one was reported, has not ended. */
-export function packagesNotYetServed(status: NodeStatus): Set<string> {
-  if (hasNodeAlarm(status, 'node-removed')) return new Set();
-  const services = serviceStates(status).filter((service, i) => !isOutageOver(service, status.packages[i]!));
-  return new Set(services.map(({ name }) => name));
-}
-
-/** Returns whether the package's clients were cut off, and nothing has shown since that they are served again. */
-export function awaitsProof(status: NodeStatus, name: string | undefined, proof: OutageProof | undefined): boolean {
-  const index = proof === undefined ? -1 : status.packages.findIndex((pkg) => pkg.name === name);
-  if (index < 0 || hasNodeAlarm(status, 'node-removed')) return false;
-  return !isOutageOver(serviceStates(status)[index]!, status.packages[index]!, proof);
+  return { news, over: `The outage that began when ${node} stopped has ended`, awaits: lost.map(({ name }) => name) };
 }

@@ -32,8 +32,8 @@ export interface DispatcherContext {
 const RETRY_DELAYS_MS: readonly Ms[] = [1000, 2000, 4000, 8000, 15_000, 30_000];
 /** The number of consecutive failures that raises an alarm. One or two failures do not. */
 const ALARM_AFTER = 3;
-/** An attempt that takes this long raises the alarm while it continues. */
-const SLOW_ATTEMPT_MS = 60_000;
+/** A message that is undelivered for this long raises the alarm, so that another node can send it in time. */
+export const SLOW_DELIVERY_MS = 25_000;
 /** A mail that the server has received this often without confirming it is not sent again. */
 const UNCONFIRMED_COPIES_MAX = 3;
 /**
@@ -109,12 +109,14 @@ export class NotificationDispatcher {
     const { signal } = this.#closed;
     if (isSuspended(outbox, receiver, Date.now())) return;
     let [failures, timeouts, copies] = [0, 0, 0];
+    let slowAt = 0;
     const next = tracksAlerts(receiver) ? nextAlertToSend : nextMessageToSend;
     for (let message; (message = next(outbox, receiver, Date.now())) !== null;) {
       await this.#store();
       if (signal.aborted) return;
       const [startedAt, withinMs] = [performance.now(), attemptTimeoutMs(receiver, timeouts)];
-      const failure = await this.#attempt(receiver, message, withinMs);
+      if (failures === 0) slowAt = startedAt + SLOW_DELIVERY_MS;
+      const failure = await this.#attempt(receiver, message, withinMs, Math.max(0, slowAt - startedAt));
       if (signal.aborted) return;
       if (failure?.isDenied) return this.#suspend(receiver, failure);
       if (failure?.isUnconfirmed) copies++;
@@ -152,13 +154,18 @@ export class NotificationDispatcher {
     await this.#store();
   }
 
-  #attempt(receiver: Receiver, message: NotificationMessage, withinMs: Ms): Promise<DeliveryFailure | null> {
+  #attempt(
+    receiver: Receiver,
+    message: NotificationMessage,
+    withinMs: Ms,
+    slowInMs: Ms,
+  ): Promise<DeliveryFailure | null> {
     const timer = setTimeout(() => {
       const outbox = this.#outboxOf(receiver);
       if (message.event === 'notify' || outbox.sending === null) return;
-      outbox.trouble ??= `the receiver has not confirmed a message within ${SLOW_ATTEMPT_MS / 1000} s`;
+      outbox.trouble ??= `the receiver has not confirmed a message within ${SLOW_DELIVERY_MS / 1000} s`;
       void this.#store();
-    }, SLOW_ATTEMPT_MS);
+    }, slowInMs);
     return deliverMessage(receiver, message, this.#closed.signal, withinMs).finally(() => clearTimeout(timer));
   }
 

@@ -1,7 +1,7 @@
 /** Composes the subject and the text of a message about an incident. */
-import type { NotifyEvent } from '../../config/model/notify-events.js';
 import type { NodeStatus } from '../../core/status.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
+import { traitsOf } from '../../render/diagnosis/fact.js';
 import { pluralize } from '../../render/text/words.js';
 import type { IncidentMember } from './incident.js';
 import { endWithPeriod, fittingSubject, type NotificationContent } from './message.js';
@@ -12,13 +12,15 @@ type Wording = Pick<NotificationContent, 'subject' | 'text' | 'impact' | 'action
 /** A message names this many problems, and counts the rest. */
 const NAMED_MAX = 4;
 const ACTIONS_MAX = 2;
+const NO_CAUSE = Number.MAX_SAFE_INTEGER;
 
-/** The faults that people look for. Within a message, they come before their consequences. */
-export const CAUSES: readonly NotifyEvent[] = ['no-quorum', 'node-lost', 'nic-down', 'check-failed', 'program-failed'];
+export const causeRank = ({ event, isCommonCause }: IncidentMember): number =>
+  isCommonCause ? 0 : (traitsOf(event).causeRank ?? NO_CAUSE);
+export const isRootCause = (member: IncidentMember): boolean => causeRank(member) < NO_CAUSE;
 
 /** Leaves out the alarms that follow from another problem, unless nothing else remains. */
 function withoutConsequences(members: readonly IncidentMember[]): readonly IncidentMember[] {
-  const main = members.filter(({ event, cause }) => cause === undefined || CAUSES.includes(event));
+  const main = members.filter((it) => it.cause === undefined || isRootCause(it));
   return main.length > 0 ? main : members;
 }
 
@@ -35,7 +37,7 @@ export function raisedWording(
   const services = serviceStates(status);
   const down = services.filter(({ name }) => outages.some((it) => it.package === name));
   const news = down.length > 0 ? outageSubject(down) : (lead.subject ?? lead.text);
-  const cause = current.find(({ event }) => down.length > 0 && CAUSES.includes(event));
+  const cause = current.find((it) => down.length > 0 && isRootCause(it));
   const failovers = current.filter((it) => it.event === 'package-failed-over' && critical.length === 0 && it !== lead);
   const subjects = [
     recovered.length > 0 && `${news}; ${namesOf(recovered)} recovered`,
@@ -46,7 +48,7 @@ export function raisedWording(
   ];
   // The text and the advice of an outage already account for its causes.
   const told = [...outages, ...current.filter((it) => !outages.some(({ key }) => key === it.key || key === it.cause))];
-  const ended = withoutConsequences(members).filter((it) => !current.includes(it) && CAUSES.includes(it.event));
+  const ended = withoutConsequences(members).filter((it) => !current.includes(it) && isRootCause(it));
   const advised = outages.length > 0 ? outages : current.filter((it) => it.goneAt === null || it === lead);
   return {
     subject: fittingSubject(status.cluster, 'critical', subjects),
@@ -65,7 +67,11 @@ export function recoveredWording(
   const open = withoutConsequences(members.filter((it) => it.goneAt === null && !news.includes(it)));
   const outages = news.filter(({ event }) => event === 'package-down');
   const lasting = withoutConsequences(news.filter(({ past }) => past !== undefined));
-  const first = outages[0] ?? lasting.toSorted((a, b) => (b.goneAt ?? 0) - (a.goneAt ?? 0))[0] ?? news[0]!;
+  const first =
+    outages[0] ??
+    lasting.find(({ isCommonCause }) => isCommonCause) ??
+    lasting.toSorted((a, b) => (b.goneAt ?? 0) - (a.goneAt ?? 0))[0] ??
+    news[0]!;
   const ended = [first, ...outages, ...withoutConsequences(members).filter(({ goneAt }) => goneAt !== null)];
   const subjects = [
     outages.length > 1 && `The outage of ${namesOf(outages)} has ended`,

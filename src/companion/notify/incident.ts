@@ -2,15 +2,13 @@
 import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { Condition } from './conditions.js';
+import type { Report } from './tracker.js';
 
-/** A problem, or a failure without duration such as a failover. */
-export interface IncidentInput extends Omit<Condition, 'since' | 'over'> {
-  key: string;
-  /** It is absent for a failure without duration. */
+/** A failure without duration, such as a failover. */
+export type Occurrence = Omit<Condition, 'over' | 'since'>;
+
+export interface IncidentMember extends Occurrence {
   over?: string;
-}
-
-export interface IncidentMember extends IncidentInput {
   /** It is set unless the member has no duration. Versions up to 0.4.0 stored a clause here, and need it after a downgrade. */
   past?: string | undefined;
   /** Versions up to 0.4.0 also stored problems that had not lasted long enough to be reported. */
@@ -37,24 +35,17 @@ export interface Incident {
   report?: IncidentReport;
 }
 
-export interface IncidentReport {
+export interface IncidentReport extends Report {
   /** The ID of the first message, and the key and event of the problem that it is named after. */
   id: string;
   lead: string;
   event?: NotifyEvent;
-  /** When the incident was last raised, and the severity that the receiver knows. */
-  at: number;
+  /** The severity that the receiver knows. */
   severity: Severity;
-  /** The node that sends the messages. */
-  teller: string;
-  /** The nodes that were online when the incident began, and can therefore report its end. */
-  witnesses?: string[];
   /** How many messages have followed the first. */
   updates: number;
   /** Whether the first message is still to be sent. */
   isUnsent?: boolean;
   /** The severity with which it may have arrived nevertheless. Its ID must not be used for another. */
   attempted?: Severity;
-  /** Whether the incident was last raised without a coordinator. */
-  wasAlone?: boolean;
 }

@@ -1,38 +1,45 @@
 /**
- * Groups the changes between successive lists of problems into incidents for one receiver. Every critical problem and its end
- * get a message, whereas related warnings share one. Every node tracks the incidents that all nodes can see, but only one sends
- * their messages. This file has no clock and does no I/O.
+ * Groups the tracker's problems into incidents for one receiver. Every critical problem and its end get a message, whereas
+ * related warnings share one. Grouping may delay a problem, but never hides one that lasts. Times are wall clock times.
  */
 import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
-import type { NodeStatus } from '../../core/status.js';
-import { isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
-import { awaitsProof, packagesNotYetServed } from './conditions.js';
-import { CAUSES, raisedWording, recoveredWording } from './incident-text.js';
-import type { Incident, IncidentInput, IncidentMember, IncidentReport } from './incident.js';
-import { createMessage, hashId, type MessageOrigin, type NotificationMessage } from './message.js';
+import type { Condition } from './conditions.js';
+import type { Incident, IncidentMember, IncidentReport, Occurrence } from './incident.js';
+import { causeRank, isRootCause, raisedWording, recoveredWording } from './incident-text.js';
+import {
+  createMessage,
+  hashId,
+  timeSlot,
+  type MessageOrigin,
+  type NotificationContent,
+  type NotificationMessage,
+} from './message.js';
 import { elapsedWallMs } from './retry.js';
-import { MESSAGE_ID_TIME_BUCKET_MS, outageSender, SEND_DEADLINE_MS, type ClusterView } from './sender.js';
+import type { Problem, ProblemTracker } from './tracker.js';
 
 /** One fault shows up in several ways, so messages wait this long. A shorter outage is only a failover. */
 export const GROUPING_DELAY_MS = 5000;
-/** A warning says whether clients are served, so it waits up to this long for a package that is starting. */
-const GROUPING_DELAY_MAX_MS = 20_000;
+/** A warning waits up to this long for a package that is starting, and a further root cause to see whether it passes. */
+export const GROUPING_DELAY_MAX_MS = 20_000;
 /** Warnings are resolved when they have been gone for this time, so that a flapping interface is one incident. */
 export const INCIDENT_QUIET_PERIOD_MS = 60_000;
 
-const isPresent = ({ goneAt }: IncidentMember): boolean => goneAt === null;
-const isCritical = (member: IncidentMember): boolean => isPresent(member) && member.severity === 'critical';
-const isRecent = (at: number, now: number): boolean => elapsedWallMs(at, now) < INCIDENT_QUIET_PERIOD_MS;
+const isOpen = ({ goneAt }: IncidentMember): boolean => goneAt === null;
+const isCritical = (member: IncidentMember): boolean => isOpen(member) && member.severity === 'critical';
+const hasBeenCritical = (member: IncidentMember): boolean => isCritical(member) || member.criticalUntil !== undefined;
 
-function orderedMembers({ members }: Incident): IncidentMember[] {
-  const rank = ({ event, past, severity }: IncidentMember): number =>
-    CAUSES.includes(event) ? CAUSES.indexOf(event) : CAUSES.length + Number(!past) + 2 * Number(severity === 'info');
-  return Object.values(members).sort((a, b) => rank(a) - rank(b));
+/** Returns the members, with the causes first. */
+function membersOf({ members }: Incident): IncidentMember[] {
+  const rank = ({ past, severity }: IncidentMember): number => Number(!past) + 2 * Number(severity === 'info');
+  return Object.values(members).sort(
+    (a, b) =>
+      causeRank(a) - causeRank(b) || rank(a) - rank(b) || (isRootCause(a) ? Number(!a.cause) - Number(!b.cause) : 0),
+  );
 }
 
 /** A problem that names neither a node nor a package, such as a lost quorum, may be related to anything. */
-function isRelated({ members }: Incident, { node, package: name }: Pick<IncidentInput, 'node' | 'package'>): boolean {
+function isRelated({ members }: Incident, { node, package: name }: Pick<Occurrence, 'node' | 'package'>): boolean {
   if (node === undefined && name === undefined) return true;
   return Object.values(members).some(
     (it) =>
@@ -42,10 +49,14 @@ function isRelated({ members }: Incident, { node, package: name }: Pick<Incident
   );
 }
 
-/** Converts in place an incident that a version up to 0.4.0 has stored. */
-export function upgradeIncident({ members, report }: Incident): void {
-  if (report?.event !== undefined) return;
-  for (const member of Object.values(members)) {
+/** Returns whether the incident has reported a lost quorum, which already says that all packages are affected. */
+function lacksQuorum({ members, report }: Incident): boolean {
+  return report?.severity === 'critical' && Object.values(members).some((it) => it.event === 'no-quorum' && isOpen(it));
+}
+
+/** Returns the problems that were open before a restart. An incident of a version up to 0.4.0 is converted in place. */
+export function restoreIncident({ members, report }: Incident): Condition[] {
+  for (const member of report?.event === undefined ? Object.values(members) : []) {
     delete members[member.key];
     if (!member.counts) continue;
     if (member.event === 'package-down') member.key = `down ${member.package}`;
@@ -53,254 +64,288 @@ export function upgradeIncident({ members, report }: Incident): void {
     member.isReported = report !== undefined && (!isCritical(member) || report.severity === 'critical');
     if (report?.severity !== 'critical' || isCritical(member)) member.criticalUntil = undefined;
   }
-  if (report) report.event = members[report.lead]?.event ?? 'package-down';
+  if (report) report.event ??= members[report.lead]?.event ?? 'package-down';
+  return Object.values(members)
+    .filter(isOpen)
+    .map(({ key, event, text, node, package: name, isShared, proof }) => ({
+      key,
+      event,
+      text,
+      node,
+      package: name,
+      isShared,
+      proof,
+      over: '',
+    }));
 }
 
-export class IncidentTracker {
+export class Incidents {
   readonly #open: Incident[];
   readonly #origin: MessageOrigin;
-  readonly #view: ClusterView;
+  readonly #tracker: ProblemTracker;
   readonly #withdraw: (id: string) => boolean;
-  /** When each current problem appeared and became critical, including those that are too young to be reported. */
-  #seen = new Map<string, { since: number; criticalSince: number | undefined }>();
+  /** The problems that the status shows and the receiver wants, by key. */
+  #shown = new Map<string | undefined, Problem>();
   /** When an incident of the whole cluster last changed, even if it has been closed since. */
   #sharedChangedAt = -Infinity;
 
-  /** The tracker modifies `open` in place. `withdraw` takes back a message whose delivery is failing, if it can. */
-  constructor(open: Incident[], origin: MessageOrigin, view: ClusterView, withdraw: (id: string) => boolean) {
+  /** `open` is modified in place. `withdraw` takes back a message whose delivery is failing, if it can. */
+  constructor(open: Incident[], origin: MessageOrigin, tracker: ProblemTracker, withdraw: (id: string) => boolean) {
     this.#open = open;
     this.#origin = origin;
-    this.#view = view;
+    this.#tracker = tracker;
     this.#withdraw = withdraw;
   }
 
-  /** Returns whether a decision may be due within the next seconds. */
-  isBusy(now: number): boolean {
-    const times = [...this.#open.map((it) => it.changedAt), ...[...this.#seen.values()].map((it) => it.since)];
-    return times.some((at) => elapsedWallMs(at, now) < GROUPING_DELAY_MAX_MS);
+  /** Whether a decision may be due within the next seconds. */
+  get isBusy(): boolean {
+    return this.#open.some((it) => this.#isWithin(it.changedAt, GROUPING_DELAY_MAX_MS));
+  }
+
+  #isWithin(at: number | null, ms = INCIDENT_QUIET_PERIOD_MS): boolean {
+    return at === null || elapsedWallMs(at, this.#tracker.wall) < ms;
   }
 
   /** Returns whether an incident covers the event at `at`. For a fault, the sending node must certainly have seen it. */
-  explains(event: NotificationMessage, at: number, now: number): boolean {
-    const recent = this.#open.filter(({ changedAt }) => isRecent(changedAt, now));
-    if (event.severity === 'info') return recent.length > 0 || isRecent(this.#sharedChangedAt, now);
+  explains(event: NotificationMessage, at: number): boolean {
+    const recent = this.#open.filter(({ changedAt }) => this.#isWithin(changedAt));
+    if (event.severity === 'info') return recent.length > 0 || this.#isWithin(this.#sharedChangedAt);
     const isSeenByAll = ({ report, members }: Incident): boolean =>
       (report?.at ?? Infinity) < at ||
-      Object.values(members).some((it) => isPresent(it) || it.event === 'package-failed-over');
+      Object.values(members).some((it) => isOpen(it) || it.event === 'package-failed-over');
     return recent.some((it) => it.isShared && isRelated(it, event) && isSeenByAll(it));
   }
 
-  /** Returns the messages to send. `inputs` lists all current problems, and the failures since the previous call. */
-  update(inputs: readonly IncidentInput[], status: NodeStatus, now: number): NotificationMessage[] {
-    const { rejoined } = this.#view;
-    if (rejoined === status.node) this.#takeOver(status, now);
-    else if (rejoined !== undefined) this.#rejoin(rejoined, now);
-    const before = this.#seen;
-    this.#seen = new Map();
-    const present = new Set<IncidentMember | undefined>();
-    let isInTransition = false;
-    for (const input of inputs) {
-      if (this.#seen.has(input.key)) continue;
-      const { since = now, criticalSince = now } = before.get(input.key) ?? {};
-      // The outage speaks for its causes, so that they do not page a second time.
-      const isConsequence = inputs.some(
-        ({ key, severity }) => key === input.cause && (severity === 'critical' || input.severity !== 'critical'),
-      );
-      const mayPage = input.severity === 'critical' && !isConsequence;
-      if (input.over) this.#seen.set(input.key, { since, criticalSince: mayPage ? criticalSince : undefined });
-      const pages =
-        mayPage && elapsedWallMs(criticalSince, now) >= Math.max(GROUPING_DELAY_MS, input.countsAfterMs ?? 0);
-      const counts = input.isOutage ? pages : this.#counts(input, isConsequence, elapsedWallMs(since, now), now);
-      const incident =
-        this.#incidentWith(input, now) ?? (counts ? this.#incidentFor(input, mayPage, since, now) : null);
-      if (incident !== null && (counts || incident.members[input.key]!.goneAt === null || !input.isOutage))
-        present.add(this.#record(incident, input, { pages, mayPage, since }, now));
-      isInTransition ||= mayPage && !pages;
-    }
-    const unserved = packagesNotYetServed(status);
+  /** Returns the messages to send. `occurrences` are those since the previous call. */
+  update(
+    problems: readonly Problem[],
+    occurrences: readonly Occurrence[],
+    isWanted: (it: Occurrence) => boolean,
+  ): NotificationMessage[] {
+    const { wall, rejoined } = this.#tracker;
+    const shown = problems.filter(
+      (it) => (it.phase === 'present' || it.phase === 'pending') && !it.isSingleOnly && isWanted(it),
+    );
+    this.#shown = new Map(shown.map((it) => [it.key, it]));
+    if (rejoined !== undefined) for (const incident of this.#open) this.#rejoin(incident, rejoined);
+    for (const problem of problems) this.#follow(problem);
+    for (const it of occurrences.filter(isWanted))
+      this.#enter(this.#incidentWith(it) ?? this.#incidentFor(it, wall), it, wall).goneAt = wall;
+    for (const incident of [...this.#open]) this.#splitOffLastingWarnings(incident);
+    const isInTransition = shown.some((it) => this.#mayPage(it) && !this.#pages(it));
     return [...this.#open].flatMap((incident) => {
-      for (const member of Object.values(incident.members))
-        if (isPresent(member) && !present.has(member) && this.#hasEnded(incident, member, status, unserved, now)) {
-          if (isCritical(member)) member.criticalUntil = now;
-          member.goneAt = incident.changedAt = now;
-          member.totalMs += Math.max(0, now - member.since);
-        }
-      if (incident.isShared) this.#sharedChangedAt = Math.max(this.#sharedChangedAt, Math.min(incident.changedAt, now));
-      this.#takeBack(incident, status, now);
-      const members = Object.values(incident.members);
-      const isGathering = !incident.report && elapsedWallMs(incident.openedAt, now) < GROUPING_DELAY_MS;
-      const awaitsOutcome = isInTransition && elapsedWallMs(incident.changedAt, now) < GROUPING_DELAY_MAX_MS;
-      if ((isGathering || awaitsOutcome) && !members.some((it) => isCritical(it) || it.criticalUntil)) return [];
-      return !incident.isShared || this.#view.mayReport(now) ? this.#decide(incident, status, now) : [];
+      if (incident.isShared)
+        this.#sharedChangedAt = Math.max(this.#sharedChangedAt, Math.min(incident.changedAt, wall));
+      this.#takeBack(incident);
+      return this.#mustWait(incident, isInTransition) ? [] : this.#decide(incident);
     });
   }
 
-  /** Returns whether a problem that is not an outage has lasted long enough to be reported. */
-  #counts(input: IncidentInput, isConsequence: boolean, lastedMs: Ms, now: number): boolean {
-    const { isLed, isCutOff, settlesMs } = this.#view;
-    if (input.over === undefined) return true;
-    if (lastedMs < Math.max(settlesMs, input.countsAfterMs ?? 0)) return false;
-    const isOwnNic = input.event === 'nic-down' && input.node === this.#origin.sender;
-    // A node without a coordinator may be the one that is cut off, so its view of the others means nothing.
-    if (input.isShared || isOwnNic) return isLed || isOwnNic || input.event === 'no-quorum';
-    if (isConsequence || input.severity === 'critical') return !isConsequence;
-    // A warning of this node that begins during a fault of the cluster is usually a passing consequence of it.
+  /** A cause speaks for its consequences, unless they are worse than it. A dead trunk or switch speaks for all hosts behind it. */
+  #isConsequence({ cause, severity }: Occurrence): boolean {
+    const root = this.#shown.get(cause);
     return (
-      !isCutOff && lastedMs >= (isRecent(this.#sharedChangedAt, now) ? INCIDENT_QUIET_PERIOD_MS : GROUPING_DELAY_MS)
+      root !== undefined && (root.severity === 'critical' || severity !== 'critical' || root.isCommonCause === true)
     );
   }
 
+  #mayPage(problem: Occurrence): boolean {
+    return problem.severity === 'critical' && !this.#isConsequence(problem);
+  }
+
+  #pages(problem: Problem): boolean {
+    const lastedMs = this.#tracker.status.now - problem.severitySince;
+    return this.#mayPage(problem) && problem.phase === 'present' && lastedMs >= GROUPING_DELAY_MS;
+  }
+
+  #isAdmitted(problem: Problem, lastedMs: Ms): boolean {
+    if (problem.phase !== 'present' || problem.isRedundant || !this.#shown.has(problem.key)) return false;
+    if (problem.isShared && !problem.isOutage) return true;
+    if (this.#mayPage(problem)) return this.#pages(problem);
+    if (this.#isConsequence(problem) || this.#tracker.cutOffSince !== null) return false;
+    // A warning of this node that begins during a fault of the cluster is usually a passing consequence of it.
+    return lastedMs >= (this.#isWithin(this.#sharedChangedAt) ? INCIDENT_QUIET_PERIOD_MS : GROUPING_DELAY_MS);
+  }
+
+  /** Copies the state of a problem into its incident. */
+  #follow(problem: Problem): void {
+    const { phase, seenAt, goneAt, since: _since, severitySince: _at, hasBegun: _hasBegun, ...condition } = problem;
+    const { wall, status } = this.#tracker;
+    let incident = this.#incidentWith(problem);
+    let member = incident?.members[problem.key];
+    const before = member?.goneAt === null ? member.severity : undefined;
+    if (!incident || member?.goneAt !== null) {
+      if (!this.#isAdmitted(problem, status.now - seenAt)) return;
+      const since = wall - (status.now - seenAt);
+      incident ??= this.#incidentFor(problem, since);
+      if (member?.severity === 'info' && problem.severity !== 'info') member.isReported = false;
+      member = this.#enter(incident, condition, since);
+    }
+    if (phase === 'ended') {
+      member.goneAt = incident.changedAt = wall - (status.now - (goneAt ?? status.now));
+      member.totalMs += Math.max(0, member.goneAt - member.since);
+      if (before === 'critical') member.criticalUntil = member.goneAt;
+    }
+    if (phase === 'ended' || phase === 'unseen') return;
+    Object.assign(member, { cause: undefined }, condition, { past: problem.text });
+    if (problem.severity !== 'critical') {
+      if (before === 'critical') member.criticalUntil = wall;
+      if (before === 'info' && problem.severity === 'warning') member.isReported = false;
+    } else if (before !== 'critical' && this.#pages(problem)) {
+      member.isReported = lacksQuorum(incident) && problem.isOutage === true;
+      member.criticalUntil = undefined;
+    } else if (before !== 'critical') member.severity = 'warning';
+  }
+
+  #enter(incident: Incident, input: Occurrence, since: number): IncidentMember {
+    const known = incident.members[input.key];
+    incident.changedAt = this.#tracker.wall;
+    const times = (known?.times ?? 0) + 1;
+    return (incident.members[input.key] = { counts: true, totalMs: 0, ...known, ...input, since, goneAt: null, times });
+  }
+
   /** A problem that returns after a quiet minute is new, even if another problem has kept its incident open. */
-  #incidentWith({ key }: IncidentInput, now: number): Incident | undefined {
-    return this.#open.findLast(({ members }) => key in members && isRecent(members[key]!.goneAt ?? now, now));
+  #incidentWith({ key }: Occurrence): Incident | undefined {
+    return this.#open.findLast(({ members }) => key in members && this.#isWithin(members[key]!.goneAt));
   }
 
   /** Returns the incident that a new problem joins. A critical incident cannot escalate, so further harm opens another. */
-  #incidentFor(input: IncidentInput, mayPage: boolean, since: number, now: number): Incident {
+  #incidentFor(input: Occurrence, since: number): Incident {
     const home = this.#open.findLast((it) => {
       if (it.isShared !== input.isShared) return false;
-      if (input.isOutage && this.#lacksQuorum(it)) return true;
-      const accepts = !it.report || (isRelated(it, input) && !(mayPage && it.report.severity === 'critical'));
-      return accepts && isRecent(it.changedAt, now);
+      if (input.isOutage && lacksQuorum(it)) return true;
+      const accepts =
+        !it.report || (isRelated(it, input) && !(this.#mayPage(input) && it.report.severity === 'critical'));
+      return accepts && this.#isWithin(it.changedAt);
     });
-    if (home !== undefined) return home;
-    this.#open.push({ isShared: input.isShared, openedAt: since, changedAt: now, members: {} });
+    return home ?? this.#openIncident(input.isShared, since);
+  }
+
+  #openIncident(isShared: boolean, openedAt: number): Incident {
+    this.#open.push({ isShared, openedAt, changedAt: this.#tracker.wall, members: {} });
     return this.#open.at(-1)!;
   }
 
-  /** Returns whether the incident has reported a lost quorum, which already says that all packages are affected. */
-  #lacksQuorum({ members, report }: Incident): boolean {
-    const isNoQuorum = (it: IncidentMember): boolean => it.event === 'no-quorum' && isPresent(it);
-    return report?.severity === 'critical' && Object.values(members).some(isNoQuorum);
-  }
-
-  #record(
-    incident: Incident,
-    input: IncidentInput,
-    { pages, mayPage, since }: { pages: boolean; mayPage: boolean; since: number },
-    now: number,
-  ): IncidentMember {
-    const known = incident.members[input.key];
-    const wasCritical = known !== undefined && isCritical(known);
-    const member: IncidentMember = { since, goneAt: null, counts: true, times: 0, totalMs: 0, ...known, ...input };
-    if (known?.goneAt !== null) {
-      Object.assign(member, { since, goneAt: input.over ? null : now, times: member.times + 1, proof: input.proof });
-      incident.changedAt = now;
-    }
-    if (known?.severity === 'info' && input.severity !== 'info') member.isReported = false;
-    member.past = input.over && input.text;
-    if (pages && !wasCritical) member.isReported = this.#lacksQuorum(incident) && input.isOutage === true;
-    if (pages || (mayPage && wasCritical)) member.criticalUntil = undefined;
-    else if (member.severity === 'critical') member.severity = 'warning';
-    if (wasCritical && !mayPage && input.severity !== 'critical') member.criticalUntil = now;
-    return (incident.members[input.key] = member);
-  }
-
-  /** Returns whether the absence of a problem from the list proves that it has ended. */
-  #hasEnded(
-    incident: Incident,
-    member: IncidentMember,
-    status: NodeStatus,
-    unserved: Set<string>,
-    now: number,
-  ): boolean {
-    const { event, node, package: name = '' } = member;
-    if (this.#view.isStartingUp(now) || awaitsProof(status, name, member.proof)) return false;
-    if (event === 'package-down') return !unserved.has(name);
-    if (!incident.isShared || (event === 'nic-down' && node === status.node)) return true;
-    const isUnobserved = status.peers.some((it) => it.node === node && !isNodeOnline(status, node));
-    return this.#view.isLed && !isUnobserved;
-  }
-
-  /** The node that restores the quorum reports what happened without one, even if it passes the coordinator's role on. */
-  #takeOver(status: NodeStatus, now: number): void {
-    for (const incident of this.#open) {
-      if (Object.values(incident.members).some((it) => isCritical(it) || it.criticalUntil))
-        incident.report ??= this.#newReport(incident, status.node, onlineNodeNames(status), now);
-      if (incident.report) incident.report.teller = status.node;
+  /** A warning that joins a reported incident gets no message at first. If it lasts, it becomes an incident of its own. */
+  #splitOffLastingWarnings(incident: Incident): void {
+    if (incident.report === undefined || incident.report.isUnsent) return;
+    const untold = membersOf(incident).filter((it) => this.#isNews(it) && isOpen(it) && !hasBeenCritical(it));
+    const lasts = (it: IncidentMember): boolean =>
+      isRootCause(it) && !this.#shown.get(it.cause)?.isCommonCause
+        ? !this.#isWithin(it.since, GROUPING_DELAY_MAX_MS)
+        : !this.#isWithin(it.since) && !this.#isConsequence(it);
+    const first = untold.find(lasts);
+    if (first === undefined) return;
+    const { members } = this.#openIncident(incident.isShared, first.since);
+    for (const member of untold) {
+      members[member.key] = member;
+      delete incident.members[member.key];
     }
   }
 
-  /** Leaves to the other nodes what happened while they ran the cluster without this one. */
-  #rejoin(coordinator: string, now: number): void {
-    this.#seen.clear();
-    for (const incident of this.#open.filter(({ isShared }) => isShared)) {
-      this.#sharedChangedAt = now;
-      const report = (incident.report ??= this.#newReport(incident, coordinator, [], now));
-      if (report.wasAlone && !this.#withdrawLast(incident)) continue;
-      for (const member of Object.values(incident.members)) {
-        if ((isCritical(member) || member.criticalUntil) && !member.isReported) delete incident.members[member.key];
-        member.isReported = true;
-      }
-      if (report.isUnsent || report.witnesses?.includes(coordinator)) report.teller = coordinator;
-      report.isUnsent = false;
+  #isNews({ key, isReported, past }: IncidentMember): boolean {
+    return !isReported && (past === undefined || this.#shown.get(key)?.phase === 'present');
+  }
+
+  /** The node that restores the quorum reports what happened without one. Any other node leaves its absence to the others. */
+  #rejoin(incident: Incident, coordinator: string): void {
+    if (!incident.isShared) return;
+    this.#sharedChangedAt = this.#tracker.wall;
+    if (coordinator === this.#origin.sender) {
+      if (membersOf(incident).some(hasBeenCritical)) incident.report ??= this.#newReport(incident, coordinator);
+      return;
     }
+    if (lacksQuorum(incident)) this.#withdrawLast(incident);
+    for (const { key, isReported } of membersOf(incident)) if (!isReported) delete incident.members[key];
   }
 
-  /** Takes back a message that is outdated before it could be delivered, or that a failed node may not have sent. */
-  #takeBack(incident: Incident, status: NodeStatus, now: number): void {
-    const { report } = incident;
-    if (report === undefined) return;
-    const members = Object.values(incident.members);
-    const isOutdated = !members.some(report.severity === 'critical' ? isCritical : isPresent);
-    if (isOutdated || (report.wasAlone && this.#view.isReconnecting(now))) this.#withdrawLast(incident);
-    const mayBeUnsent = elapsedWallMs(report.at, now) < this.#view.nodeTimeoutMs + SEND_DEADLINE_MS;
-    if (mayBeUnsent && !isNodeOnline(status, report.teller)) this.#markUnsent(incident);
+  /** Takes back a message that is outdated before it could be delivered, or that another node must send. */
+  #takeBack(incident: Incident): void {
+    const { report, isShared } = incident;
+    if (report === undefined || report.at === null) return;
+    const told = membersOf(incident).filter(report.severity === 'critical' ? isCritical : isOpen);
+    const problems = told.flatMap(({ key }) => this.#shown.get(key) ?? []);
+    const mayBeLost = isShared && problems.length > 0 && this.#tracker.mayBeLost(report, problems);
+    if (mayBeLost && report.teller !== this.#origin.sender) this.#markUnsent(incident);
+    else if (mayBeLost || problems.length === 0 || (isShared && this.#tracker.isReconnecting))
+      this.#withdrawLast(incident);
   }
 
-  #withdrawLast(incident: Incident): boolean {
+  #withdrawLast(incident: Incident): void {
     const { id, updates } = incident.report!;
-    const isWithdrawn = this.#withdraw(updates === 0 ? id : hashId(id, 'raised', updates));
-    if (isWithdrawn) this.#markUnsent(incident);
-    return isWithdrawn;
+    if (this.#withdraw(updates === 0 ? id : hashId(id, 'raised', updates))) this.#markUnsent(incident);
   }
 
-  #markUnsent({ report, members }: Incident): void {
-    Object.assign(report!, { isUnsent: report!.updates === 0, attempted: report!.severity, wasAlone: false, at: 0 });
-    if (report!.severity === 'critical') report!.severity = 'warning';
-    for (const member of Object.values(members)) if (member.past !== undefined) member.isReported = false;
+  #markUnsent(incident: Incident): void {
+    const report = incident.report!;
+    const isUnsent = report.updates === 0;
+    for (const member of membersOf(incident))
+      if (isUnsent ? member.past !== undefined : member.severity === report.severity) member.isReported = false;
+    Object.assign(report, { isUnsent, attempted: report.severity, at: null });
+    if (report.severity === 'critical') report.severity = 'warning';
   }
 
-  #newReport(incident: Incident, sender: string, witnesses: string[], now: number): IncidentReport {
-    const members = orderedMembers(incident);
+  #mustWait(incident: Incident, isInTransition: boolean): boolean {
+    const { cutOffSince, isReconnecting, isLed } = this.#tracker;
+    // The other nodes are probably reporting the incident of a node that is cut off.
+    if (incident.isShared && (cutOffSince === null ? isReconnecting && !isLed : this.#isWithin(cutOffSince)))
+      return true;
+    if (membersOf(incident).some(hasBeenCritical)) return false;
+    if (isInTransition && this.#isWithin(incident.changedAt, GROUPING_DELAY_MAX_MS)) return true;
+    return !incident.report && this.#isWithin(incident.openedAt, GROUPING_DELAY_MS);
+  }
+
+  #newReport(incident: Incident, teller: string): IncidentReport {
+    const members = membersOf(incident);
     const isLead = ({ event }: IncidentMember): boolean => event === 'no-quorum' || event === 'package-down';
-    const { key: lead, event, severity = 'warning' } = members.find(isLead) ?? members[0]!;
-    const slot = Math.floor(incident.openedAt / MESSAGE_ID_TIME_BUCKET_MS);
-    const id = hashId(this.#origin.cluster, 'incident', incident.isShared ? '' : sender, lead, slot);
-    const known = severity === 'info' ? severity : 'warning';
-    return { id, lead, event, at: now, severity: known, teller: sender, witnesses, updates: 0, isUnsent: true };
+    const { key: lead, event, severity } = members.find(isLead) ?? members[0]!;
+    const id = hashId(
+      this.#origin.cluster,
+      'incident',
+      incident.isShared ? '' : teller,
+      lead,
+      timeSlot(incident.openedAt),
+    );
+    return {
+      id,
+      lead,
+      event,
+      at: null,
+      severity: severity === 'info' ? severity : 'warning',
+      teller,
+      updates: 0,
+      isUnsent: true,
+    };
   }
 
-  #decide(incident: Incident, status: NodeStatus, now: number): NotificationMessage[] {
-    const members = orderedMembers(incident);
+  #decide(incident: Incident): NotificationMessage[] {
+    const members = membersOf(incident);
     if (members.length === 0) return this.#close(incident, []);
-    const sender = incident.isShared ? this.#view.sender : status.node;
-    const report = (incident.report ??= this.#newReport(incident, sender, onlineNodeNames(status), now));
-    const isRestarting = status.peers.some((it) => it.node === report.teller && it.isRestarting);
-    if (!isNodeOnline(status, report.teller) && !isRestarting) report.teller = sender;
-    const critical = members.filter(isCritical);
+    const sender = this.#tracker.senderOf(
+      incident.isShared,
+      members.flatMap(({ key }) => this.#shown.get(key) ?? []),
+    );
+    if (sender === null) return [];
+    const report = (incident.report ??= this.#newReport(incident, sender));
     const calming = members.filter((it) => it.criticalUntil !== undefined);
-    const isCalm = calming.every((it) => elapsedWallMs(it.criticalUntil!, now) >= GROUPING_DELAY_MS);
-    const recovered = isCalm ? calming : [];
+    const recovered = calming.some((it) => this.#isWithin(it.criticalUntil!, GROUPING_DELAY_MS)) ? [] : calming;
     const endedOutages = recovered.filter(({ event }) => event === 'package-down');
-    const news = members.filter((it) => !it.isReported && (isPresent(it) || it.past === undefined));
+    const news = members.filter((it) => this.#isNews(it) && (isOpen(it) || it.past === undefined));
     const severity = SEVERITIES.findLast((level) => news.some((it) => it.severity === level));
     const isWorse =
       severity !== undefined && (report.isUnsent || (severity === 'warning' && report.severity === 'info'));
     let messages: NotificationMessage[] = [];
-    if (severity === 'critical' || (critical.length > 0 && endedOutages.length > 0)) {
-      if (incident.isShared) report.teller = outageSender(status, sender);
-      messages = this.#raise(incident, 'critical', endedOutages, status, now);
-    } else if (critical.length === 0 && recovered.length > 0) {
+    if (severity === 'critical' || (members.some(isCritical) && endedOutages.length > 0)) {
+      messages = this.#raise(incident, 'critical', sender, endedOutages);
+    } else if (!members.some(isCritical) && recovered.length > 0) {
       // The receiver learns that an outage has ended, even if its cause takes days to repair.
-      messages = this.#resolve(incident, 'critical', recovered, status);
-      if (!members.some(isPresent)) return this.#close(incident, messages);
+      messages = this.#resolve(incident, 'critical', recovered);
       report.severity = 'warning';
+      for (const member of members) if (!isOpen(member)) delete incident.members[member.key];
     } else if (isWorse && calming.length === 0) {
-      if (report.isUnsent) report.teller = sender;
-      messages = this.#raise(incident, severity, [], status, now);
-    } else if (members.every(({ goneAt }) => !isRecent(goneAt ?? now, now)))
-      return this.#close(incident, this.#resolve(incident, report.severity, members, status));
+      messages = this.#raise(incident, severity, sender, []);
+    } else if (!members.some(({ goneAt }) => this.#isWithin(goneAt)))
+      return this.#close(incident, this.#resolve(incident, report.severity, members));
     for (const member of recovered) member.criticalUntil = undefined;
     for (const { key } of endedOutages) delete incident.members[key];
     return messages;
@@ -311,51 +356,41 @@ export class IncidentTracker {
     return messages;
   }
 
-  #raise(
-    incident: Incident,
-    severity: Severity,
-    recovered: IncidentMember[],
-    status: NodeStatus,
-    now: number,
-  ): NotificationMessage[] {
+  #raise(incident: Incident, severity: Severity, teller: string, recovered: IncidentMember[]): NotificationMessage[] {
+    const { status, wall } = this.#tracker;
     const report = incident.report!;
-    const members = orderedMembers(incident);
+    const members = membersOf(incident).filter((it) => !isOpen(it) || isCritical(it) || this.#shown.has(it.key));
     const isFirst = report.isUnsent && (report.attempted ?? severity) === severity;
     const rest = isFirst
       ? { id: report.id, time: new Date(incident.openedAt).toISOString() }
-      : { id: hashId(report.id, 'raised', ++report.updates), time: new Date(now).toISOString(), escalates: report.id };
+      : { id: hashId(report.id, 'raised', ++report.updates), time: new Date(wall).toISOString(), escalates: report.id };
     const lead = isFirst ? undefined : members.find((it) => isCritical(it) && !it.isReported);
-    Object.assign(report, { severity, at: now, isUnsent: false, wasAlone: incident.isShared && !this.#view.isLed });
+    Object.assign(report, { severity, teller, at: wall, isUnsent: false });
     for (const member of members) member.isReported = true;
-    if (report.teller !== status.node) return [];
+    if (teller !== status.node) return [];
     const content = { ...namesOf(incident, lead), ...raisedWording(status, members, recovered), severity };
     return [createMessage(this.#origin, content, { ...rest, state: 'raised' })];
   }
 
   /** If the first message was never delivered, the recovery is the summary of the incident. */
-  #resolve(incident: Incident, severity: Severity, news: IncidentMember[], status: NodeStatus): NotificationMessage[] {
+  #resolve(incident: Incident, severity: Severity, news: IncidentMember[]): NotificationMessage[] {
     const report = incident.report!;
     const id = hashId(report.id, 'over', ++report.updates);
-    report.isUnsent = false;
-    if (report.teller !== status.node) return [];
-    const content = { ...namesOf(incident), ...recoveredWording(status, orderedMembers(incident), news), severity };
+    Object.assign(report, { isUnsent: false, at: null });
+    if (!this.#tracker.isResponsibleFor(report)) return [];
+    const content = {
+      ...namesOf(incident),
+      ...recoveredWording(this.#tracker.status, membersOf(incident), news),
+      severity,
+    };
     const time = new Date(incident.changedAt).toISOString();
     return [createMessage(this.#origin, content, { id, time, state: 'over', ends: report.id })];
   }
 }
 
 /** Returns the fields by which filters and programs classify a message about the incident. */
-function namesOf(
-  { members, report }: Incident,
-  lead = members[report!.lead],
-): Pick<IncidentInput, 'event' | 'events' | 'node' | 'package' | 'packages'> {
+function namesOf({ members, report }: Incident, lead = members[report!.lead]): Omit<NotificationContent, 'text'> {
   const events = [...new Set(Object.values(members).map(({ event }) => event))];
   const packages = Object.values(members).flatMap((it) => (it.event === 'package-down' ? it.package! : []));
-  return {
-    event: lead?.event ?? report!.event ?? events[0]!,
-    events,
-    node: lead?.node,
-    package: lead?.package,
-    packages,
-  };
+  return { event: lead?.event ?? report!.event!, events, node: lead?.node, package: lead?.package, packages };
 }

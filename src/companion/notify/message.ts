@@ -69,6 +69,9 @@ const SUMMARY_MAX = 600;
 
 export const SUBJECT_MAX = 80;
 
+/** Nodes that see a problem begin within the same slot of ten seconds give it the same ID. */
+export const timeSlot = (wall: number): number => Math.floor(wall / 10_000);
+
 export function hashId(...parts: (string | number)[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 20);
 }
@@ -80,7 +83,7 @@ export function hashId(...parts: (string | number)[]): string {
 export function createMessage(
   origin: MessageOrigin,
   content: NotificationContent,
-  rest: Pick<NotificationMessage, 'id' | 'time' | 'state' | 'ends' | 'escalates'>,
+  rest: Pick<NotificationMessage, 'id' | 'time' | 'state' | 'ends' | 'escalates' | 'alert'>,
 ): NotificationMessage {
   const clean = (text: string, max: number): string => truncateText(escapeControlCharacters(text), max);
   const summary = clean(content.impact === undefined ? content.text : endWithPeriod(content.text), SUMMARY_MAX);

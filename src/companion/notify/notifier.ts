@@ -8,15 +8,22 @@ import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-event
 import type { Ms } from '../../core/input.js';
 import { causeTraits } from '../../core/placement-causes.js';
 import type { NodeStatus } from '../../core/status.js';
-import { currentConditions, type Condition } from './conditions.js';
-import { EventReporter, type ReporterState } from './event-reporter.js';
-import { GROUPING_DELAY_MS, IncidentTracker, upgradeIncident } from './incidents.js';
-import type { Incident, IncidentInput } from './incident.js';
-import type { MessageOrigin, NotificationMessage } from './message.js';
+import { currentConditions } from './conditions.js';
+import {
+  GROUPING_DELAY_MAX_MS,
+  GROUPING_DELAY_MS,
+  INCIDENT_QUIET_PERIOD_MS,
+  Incidents,
+  restoreIncident,
+} from './incidents.js';
+import type { Incident, Occurrence } from './incident.js';
+import { createMessage, type MessageOrigin, type NotificationContent, type NotificationMessage } from './message.js';
 import { isSubscribedTo, withdrawMessage, type Outbox } from './outbox.js';
 import type { Receiver } from './receiver.js';
 import { elapsedWallMs } from './retry.js';
-import { ARBITER_PROBLEM_SELF_REPORT_MS, ClusterView } from './sender.js';
+import { restoreSingleEvents, SingleEvents, type SingleEvent, type SingleEventState } from './single-events.js';
+import { ProblemTracker } from './tracker.js';
+import { namesOf, servedText } from './wording.js';
 
 /** An event that waits to see whether it is part of an incident. `ran` lists the packages that this node ran before it crashed. */
 interface HeldEvent {
@@ -82,47 +89,47 @@ export function wantsGroupedIncidents(to: Notification): boolean {
 }
 
 export class Notifier {
-  readonly #reporter: EventReporter;
+  readonly #singles: SingleEvents;
   readonly #options: NotifierOptions;
   readonly #grouping: IncidentGroupingState;
   readonly #outboxes: Record<string, Outbox>;
-  readonly #view: ClusterView;
-  readonly #groups = new Map<Receiver, IncidentTracker>();
+  readonly #tracker: ProblemTracker;
+  readonly #groups = new Map<Receiver, Incidents>();
+  /** The nodes that are out of service, and when an operator last changed them. */
+  #halted: { nodes: string; changedAt: number } | undefined;
 
   /** The notifier modifies `state` in place. Each run of the companion process has one notifier. */
   constructor(
-    state: { book: ReporterState; grouping?: IncidentGroupingState; outboxes: Record<string, Outbox> },
+    state: { book: SingleEventState; grouping?: IncidentGroupingState; outboxes: Record<string, Outbox> },
     options: NotifierOptions,
   ) {
     const { origin, receivers, nodeTimeoutMs, boot } = options;
     this.#options = options;
     this.#outboxes = state.outboxes;
-    this.#reporter = new EventReporter(state.book, origin, nodeTimeoutMs);
-    this.#grouping = state.grouping ??= { boot, placements: {}, held: [], incidents: {} };
-    this.#view = new ClusterView(nodeTimeoutMs);
-    this.#view.wasAway = this.#grouping.boot !== boot || this.#grouping.wasStopped === true;
-    const stored = this.#grouping.incidents;
-    this.#grouping.incidents = {};
-    for (const to of receivers.filter(wantsGroupedIncidents)) {
-      const open = (this.#grouping.incidents[to.name] = stored[to.name] ?? []);
-      open.forEach(upgradeIncident);
-      const takeBack = (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id);
-      this.#groups.set(to, new IncidentTracker(open, origin, this.#view, takeBack));
+    const grouping = (this.#grouping = state.grouping ??= { boot, placements: {}, held: [], incidents: {} });
+    const grouped = receivers.filter(wantsGroupedIncidents);
+    grouping.incidents = Object.fromEntries(grouped.map(({ name }) => [name, grouping.incidents[name] ?? []]));
+    const reported = [
+      ...Object.values(grouping.incidents).flat().flatMap(restoreIncident),
+      ...restoreSingleEvents(state.book),
+    ];
+    this.#tracker = new ProblemTracker(reported, nodeTimeoutMs, grouping.boot !== boot || grouping.wasStopped === true);
+    this.#singles = new SingleEvents(state.book, origin, this.#tracker);
+    for (const to of grouped) {
+      const withdraw = (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id);
+      this.#groups.set(to, new Incidents(grouping.incidents[to.name]!, origin, this.#tracker, withdraw));
     }
   }
 
-  get hasGroups(): boolean {
-    return this.#groups.size > 0;
-  }
-
   /** Returns the problems that this node has to keep firing in Alertmanager. */
-  firingAlerts(status: NodeStatus): NotificationMessage[] {
-    return this.#reporter.firingAlerts(status);
+  firingAlerts(): NotificationMessage[] {
+    return this.#tracker.isStarted ? this.#singles.firingAlerts() : [];
   }
 
-  isBusy(now: number): boolean {
-    const groups = [...this.#groups.values()];
-    return this.#reporter.isBusy || this.#grouping.held.length > 0 || groups.some((it) => it.isBusy(now));
+  /** Whether a decision may be due within the next seconds. */
+  get isBusy(): boolean {
+    const isGrouping = this.#grouping.held.length > 0 || [...this.#groups.values()].some((it) => it.isBusy);
+    return isGrouping || !this.#tracker.isStarted || this.#tracker.hasChangedWithin(GROUPING_DELAY_MAX_MS);
   }
 
   /**
@@ -130,58 +137,63 @@ export class Notifier {
    * daemon no longer answers and `status` is outdated.
    */
   update(lines: readonly JournalLine[], status: NodeStatus, now: number, isCurrent = true): MessagesByReceiver {
-    const events = lines.flatMap((line) => this.#reporter.read(line, status));
-    const conditions = isCurrent ? this.#reporter.withStoredKeys(currentConditions(status)) : [];
-    if (isCurrent) events.push(...this.#reporter.update(conditions, status, now));
-    const deliveries: MessagesByReceiver = Object.fromEntries(
-      this.#options.receivers.map((to) => [
-        to.name,
-        tracksAlerts(to) ? events.map((it) => this.#reporter.asAlert(it)) : events,
-      ]),
-    );
-    if (!this.hasGroups) return deliveries;
-    for (const { event, cause } of lines) if (event === 'node-stopping') this.#grouping.wasStopped = cause === 'stop';
-    const direct = events.filter((message) => this.#routeEvent(message, status, now));
-    for (const { name } of this.#groups.keys()) deliveries[name] = [...direct];
-    if (!isCurrent) return deliveries;
-    this.#view.update(lines, status, now);
+    const events = lines.flatMap((line) => this.#singles.read(line, status));
+    const conditions = this.#singles.withStoredKeys(currentConditions(status));
+    const problems = isCurrent ? this.#tracker.update(conditions, lines, status, now) : null;
+    if (problems !== null) events.push(...this.#singles.update(problems));
+    const plain = events.map(({ message: { alert: _alert, ...message }, ...rest }) => ({ ...rest, message }));
+    const halted = status.halted.join();
+    if (halted !== this.#halted?.nodes) this.#halted = { nodes: halted, changedAt: this.#halted ? now : -Infinity };
+    const direct = plain.filter((event) => this.#routeEvent(event, status, now));
+    for (const { event, cause } of lines) {
+      if (event === 'node-stopping') this.#grouping.wasStopped = cause === 'stop';
+      if (cause === 'host-off') for (const { crash } of this.#grouping.held) if (crash) crash.hasRebooted = true;
+    }
+    const deliveries: MessagesByReceiver = {};
+    for (const to of this.#options.receivers)
+      deliveries[to.name] = (this.#groups.has(to) ? direct : tracksAlerts(to) ? events : plain).map((it) => it.message);
+    if (problems === null) return deliveries;
     const due = this.#takeDue(status, now);
-    const problems = [...this.#incidentInputs(conditions, status), ...this.#detectFailovers(status)];
+    const failovers = this.#detectFailovers(status);
     for (const [to, incidents] of this.#groups) {
-      const unexplained = due.filter(({ message, at, crash }) => crash || !incidents.explains(message, at, now));
-      const faults = unexplained.filter((it) => !isFinal(it)).map(({ message }) => toIncidentInput(message));
+      const unexplained = due.filter(({ message, at, crash }) => crash || !incidents.explains(message, at));
+      const faults = unexplained.filter((it) => !isFinal(it)).map(({ message }) => toOccurrence(message));
       // An unreachable receiver is not sent a notification about its own failure.
       const isUnreachable = this.#outboxes[to.name]?.trouble != null;
-      const wanted = [...problems, ...faults].filter(
-        (it) => isSubscribedTo(to, { ...NOTIFY_EVENTS[it.event], ...it }) && !(it.event === 'notify' && isUnreachable),
-      );
-      const singles = unexplained.filter(isFinal).map(({ message }) => message);
-      deliveries[to.name]!.push(...incidents.update(wanted, status, now), ...singles);
+      const isWanted = (it: Occurrence): boolean =>
+        isSubscribedTo(to, { ...NOTIFY_EVENTS[it.event], ...it }) && !(it.event === 'notify' && isUnreachable);
+      const singles = unexplained.filter(isFinal).map((it) => this.#withOutage(it, status));
+      deliveries[to.name]!.push(...incidents.update(problems, [...failovers, ...faults], isWanted), ...singles);
     }
     return deliveries;
   }
 
-  #incidentInputs(conditions: readonly Condition[], { node }: NodeStatus): IncidentInput[] {
-    return conditions.flatMap(({ key, eventKey: _eventKey, since: _since, ...condition }) => {
-      if (key === undefined) return [];
-      const reminder = {
-        ...condition,
-        key: `own ${key}`,
-        isShared: false,
-        countsAfterMs: ARBITER_PROBLEM_SELF_REPORT_MS,
-      };
-      return [
-        { ...condition, key },
-        ...(condition.event.startsWith('arbiter-') && this.#view.sender !== node ? [reminder] : []),
-      ];
-    });
+  /** A node that has to elect itself after a power cut has found no cluster, so no node was left to report the outage. */
+  #withOutage({ message, crash }: HeldEvent, status: NodeStatus): NotificationMessage {
+    const packages = status.packages
+      .filter(({ state }) => state === 'running' || state === 'starting')
+      .map(({ name }) => name);
+    if (!crash?.hasRebooted || !status.membership?.wasElected || packages.length === 0) return message;
+    const { id, time, state, node } = message;
+    const names = namesOf(packages.map((name) => ({ package: name })));
+    const content: NotificationContent = {
+      event: 'node-crashed',
+      events: ['node-crashed', 'package-down'],
+      node,
+      packages,
+      subject: `${names} had an outage: ${node} restarted unexpectedly`,
+      text: `${node} has booted after a power loss or a crash, and found no running cluster, so ${names} had an outage.`,
+      impact: servedText(status),
+      action: 'For the length of the outage, run `baton report`.',
+    };
+    return createMessage(this.#options.origin, content, { id, time, state });
   }
 
   /** Only the new active node logs a failover, but the node that reports the incident must know of it too. */
-  #detectFailovers({ packages, node: self }: NodeStatus): IncidentInput[] {
+  #detectFailovers({ packages, node: self }: NodeStatus): Occurrence[] {
     const { placements } = this.#grouping;
-    const wasLeftOut = (this.#view.rejoined ?? self) !== self;
-    return packages.flatMap(({ name, state, node, epoch, reasons }): IncidentInput | [] => {
+    const wasLeftOut = (this.#tracker.rejoined ?? self) !== self;
+    return packages.flatMap(({ name, state, node, epoch, reasons }): Occurrence | [] => {
       if (state !== 'running' || node === null || epoch === null) return [];
       const [before, reason] = [placements[name], reasons?.at(-1)];
       placements[name] = { node, epoch };
@@ -205,7 +217,7 @@ export class Notifier {
    * Returns whether this event is sent immediately to receivers that get grouped incidents. Otherwise it is either
    * delayed in case an incident explains it, or already covered by a problem in the status.
    */
-  #routeEvent(message: NotificationMessage, { node, peers }: NodeStatus, now: number): boolean {
+  #routeEvent({ message, isForAll }: SingleEvent, { node, peers }: NodeStatus, now: number): boolean {
     const { event, topic, state } = message;
     const grouping = this.#grouping;
     if (event === 'node-started' || event === 'node-crashed') {
@@ -217,10 +229,13 @@ export class Notifier {
       // that this node is back.
       return event === 'node-started' && peers.length === 0;
     }
-    if (topic === 'drills' || topic === 'copies' || this.#reporter.isAboutLastNode(message)) return true;
+    if (topic === 'drills' || topic === 'copies' || isForAll) return true;
     if (state !== 'happened' || event === 'package-failed-over') return false;
     if (!MAY_BE_EXPLAINED.includes(event)) return true;
-    grouping.held.push({ message, at: now });
+    // The message about `baton node halt` or `baton node run` accounts for the moves that follow it.
+    const isPartOfWork =
+      event === 'package-moved' && elapsedWallMs(this.#halted!.changedAt, now) < INCIDENT_QUIET_PERIOD_MS;
+    if (!isPartOfWork) grouping.held.push({ message, at: now });
     return false;
   }
 
@@ -228,8 +243,9 @@ export class Notifier {
     const { held } = this.#grouping;
     const due = held.filter(({ at, crash }) => elapsedWallMs(at, now) >= (crash ? REJOINS_MS : GROUPING_DELAY_MS));
     this.#grouping.held = held.filter((it) => !due.includes(it));
-    const { sender, isLed } = this.#view;
-    const isOwnTurn = status.membership === null ? sender === status.node : status.membership.wasElected === true;
+    const { isLed } = this.#tracker;
+    const isOwnTurn =
+      status.membership === null ? this.#tracker.senderOf(true) === status.node : status.membership.wasElected === true;
     // The other nodes have already reported the absence of a node that rebooted or lost its packages, unless they were
     // down as well.
     const wasNoticed = ({ hasRebooted, ran }: { hasRebooted: boolean; ran: string[] }): boolean =>
@@ -248,7 +264,7 @@ function isFinal({ message, crash }: HeldEvent): boolean {
   return message.severity === 'info' || crash?.hasRebooted === true;
 }
 
-function toIncidentInput(message: NotificationMessage): IncidentInput {
+function toOccurrence(message: NotificationMessage): Occurrence {
   const { severity, node, package: name, subject, summary, text, action } = message;
   const event = message.event as NotifyEvent;
   const about = { key: `${event} ${name ?? node}`, event, node, package: name };

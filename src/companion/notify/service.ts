@@ -14,13 +14,8 @@ import { namedReceivers } from './receiver.js';
 import { isRecentEnoughToNotify, NotifyStateStore } from './store.js';
 
 const BUSY_POLL_MS = 250;
-/** The idle poll interval, which catches changes that produce no event, and digests that become due. */
-const IDLE_POLL_MS = 5000;
-/**
- * The poll interval while incidents are grouped. An incident can begin with a fault on another node, for which this
- * node logs no event.
- */
-const GROUPED_POLL_MS = 2000;
+/** A problem can begin with a fault on another node, for which this node logs no event. */
+const IDLE_POLL_MS = 2000;
 
 export const runCompanionService: CompanionService = async (context) => {
   // Use a separate connection. An event subscription ends only with its connection, so the shared one would leak a
@@ -70,12 +65,9 @@ async function watch(
     status = fresh?.status ?? status;
     if (lines.length > 0) state.cursor = lines.at(-1)!;
     state.cursor ??= { time: new Date().toISOString() };
-    dispatcher.dispatch(notifier.update(lines, status, Date.now(), fresh !== null), () =>
-      notifier.firingAlerts(status),
-    );
+    dispatcher.dispatch(notifier.update(lines, status, Date.now(), fresh !== null), () => notifier.firingAlerts());
     if (feed.isOver) return;
-    const idleMs = notifier.hasGroups ? GROUPED_POLL_MS : IDLE_POLL_MS;
-    await feed.wait(notifier.isBusy(Date.now()) ? BUSY_POLL_MS : idleMs);
+    await feed.wait(notifier.isBusy ? BUSY_POLL_MS : IDLE_POLL_MS);
   }
 }
 

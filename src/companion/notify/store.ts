@@ -8,13 +8,13 @@ import { replaceFile } from '../../config/replace-file.js';
 import { hashId } from './message.js';
 import type { IncidentGroupingState } from './notifier.js';
 import type { Outbox } from './outbox.js';
-import { emptyReporterState, type ReporterState } from './event-reporter.js';
+import { emptySingleEventState, type SingleEventState } from './single-events.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
 
 export interface NotifyState {
   /** The last event log entry that was read. */
   cursor: EventLogCursor | null;
-  book: ReporterState;
+  book: SingleEventState;
   /** The incident grouping state. It is absent in a file that version 0.2.0 wrote. */
   grouping?: IncidentGroupingState;
   /** The outboxes, keyed by receiver name. */
@@ -45,7 +45,7 @@ export function isRecentEnoughToNotify(time: string, cursor: EventLogCursor | nu
 }
 
 export class NotifyStateStore {
-  readonly state: NotifyState = { cursor: null, book: emptyReporterState(), outboxes: {} };
+  readonly state: NotifyState = { cursor: null, book: emptySingleEventState(), outboxes: {} };
   /** The reason why the last write failed, or null if it succeeded. */
   writeError: string | null = null;
   readonly #path: string;

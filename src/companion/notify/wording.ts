@@ -37,8 +37,10 @@ export function recoveryText(
 
 export function outageSubject(services: readonly ServiceState[]): string {
   const all = (state: ServiceState['state']): boolean => services.every((it) => it.state === state);
+  const names = namesOf(services.map(({ name }) => ({ package: name })));
+  if (services.every(({ doubt }) => doubt === 'clients-answered')) return `The health check of ${names} fails`;
   const verb = all('unknown') ? 'may be' : services.length === 1 ? 'is' : 'are';
-  return `${namesOf(services.map(({ name }) => ({ package: name })))} ${verb} DOWN${all('degraded') ? ' for some clients' : ''}`;
+  return `${names} ${verb} DOWN${all('degraded') ? ' for some clients' : ''}`;
 }
 
 export function namesOf(members: readonly Pick<NotificationContent, 'package'>[]): string {

@@ -264,6 +264,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'handshakes-watched':
     case 'file-read':
     case 'draft-withdrawn':
+    case 'delivery-changed':
       return;
   }
 }

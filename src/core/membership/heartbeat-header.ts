@@ -39,6 +39,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = healthFlags;
   const facts: DecisionInputs = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
   if (asksForTime) facts.push('restart');
+  if (healthFlags.cannotNotify) facts.push('notify');
   if (healthFlags.seeksRole) facts.push('role');
   if (healthFlags.needsDepartingVotes) facts.push('votes');
   if (healthFlags.failedTests) facts.push(...healthFlags.failedTests);

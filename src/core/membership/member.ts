@@ -226,6 +226,9 @@ export function handleInput(context: MembershipInputContext, input: Input): bool
       if (input.error === null && !hasReleased) return false;
       if (input.error !== null) state.relayError = input.error;
       break;
+    case 'delivery-changed':
+      state.cannotNotify = input.isFailing;
+      break;
     case 'agents-described':
       state.fencing.traits = input.agents;
       break;

@@ -48,6 +48,7 @@ export function localHealthFlags(env: NodeEnvironment, state: MembershipState): 
   if (state.restart !== undefined) flags.asksForTime = true;
   if (state.seeksRole) flags.seeksRole = true;
   if (state.election.role === 'coordinator' && state.election.needsDepartingVotes) flags.needsDepartingVotes = true;
+  if (state.cannotNotify) flags.cannotNotify = true;
   if (state.failedTests) flags.failedTests = state.failedTests;
   if (state.strandedNets) flags.strandedNets = state.strandedNets;
   if (state.newcomer) flags.newcomerForS = Math.floor((state.now - state.newcomer.since) / 1000);

@@ -329,6 +329,8 @@ export interface MembershipState extends FailedRelayPaths {
   diskTest?: { isWriting: boolean; dueAt: Ms };
   /** This node's failing readiness tests. Absent if there are none. */
   failedTests?: ReadinessTest[];
+  /** See `NodeHealthFlags.cannotNotify`. */
+  cannotNotify?: boolean;
   /** The time that the latest successful disk write took. */
   writeTookMs?: Ms;
   /** See `NodeHealthFlags.strandedNets`. The takeover stage sets it. */

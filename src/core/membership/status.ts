@@ -263,6 +263,8 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
   const { election, record, arbiter } = state;
   const end = currentLeaseEnd(context);
   const failedTests = failedTestsByNode(context.env, state);
+  const cannotNotify = Object.keys(state.peers).filter((name) => state.peers[name]!.healthFlags.cannotNotify);
+  if (state.cannotNotify) cannotNotify.push(context.env.self.name);
   const waiting = findQuorumWait(context);
   return {
     coordinator: currentCoordinator(context),
@@ -285,6 +287,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
     fences: fenceStatuses(context),
     ...(Object.keys(failedTests).length > 0 && { failedTests }),
+    ...(cannotNotify.length > 0 && { cannotNotify }),
     leaseLeftMs: end === null ? null : end - now,
     ...(arbiter !== null && {
       arbiter: {

@@ -2,15 +2,13 @@
 import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
 import type { LocalPackageState } from '../environment.js';
 import type { Reason } from '../reason.js';
-import type { ClusterSnapshot } from './state.js';
-
-type Known = Pick<ClusterSnapshot, 'document' | 'nodes'>;
+import type { ClusterSnapshot, Reports } from './state.js';
 
 /**
  * Returns the failure that the package's node reports for the current placement. A failure in an earlier epoch does not
  * count, because the package has been placed again since.
  */
-export function failureInCurrentPlacement({ document, nodes }: Known, name: string): LocalPackageState['failure'] {
+export function failureInCurrentPlacement({ document, nodes }: Reports, name: string): LocalPackageState['failure'] {
   const placement = document.placements[name];
   const job = nodes[placement?.node ?? '']?.jobs[name];
   if (job?.failure === undefined || job.epoch === null) return undefined;
@@ -18,7 +16,7 @@ export function failureInCurrentPlacement({ document, nodes }: Known, name: stri
 }
 
 /** Returns whether a program exited with code 1 and the package has not yet been both disabled and stopped for that. */
-export function mustDisableFailedPackage(snapshot: Known, name: string): boolean {
+export function mustDisableFailedPackage(snapshot: Reports, name: string): boolean {
   if (failureInCurrentPlacement(snapshot, name) !== 'everywhere') return false;
   const { placements, orders } = snapshot.document;
   const { state, epoch } = placements[name]!;
@@ -40,7 +38,7 @@ export function withFailedPackagesDisabled(snapshot: ClusterSnapshot, orders: Op
   return { ...orders, packages };
 }
 
-export function whyDisabledByFailure({ document }: Known, name: string): Reason {
+export function whyDisabledByFailure({ document }: Reports, name: string): Reason {
   return { code: 'program-failed-everywhere', node: document.placements[name]!.node!, package: name };
 }
 
@@ -49,7 +47,7 @@ export function whyDisabledByFailure({ document }: Known, name: string): Reason 
  * daemon that reported the failure.
  */
 export function isDisabledByFailure(
-  { document: { orders, placements } }: Pick<Known, 'document'>,
+  { document: { orders, placements } }: Pick<Reports, 'document'>,
   name: string,
 ): boolean {
   const { enabled, failedIn } = orders.packages[name] ?? {};
@@ -60,7 +58,7 @@ export function isDisabledByFailure(
  * Finds a stop of the package that is incomplete on its node. Returns null if that node is unreachable or reports no
  * such problem.
  */
-export function findIncompleteStop({ document, nodes }: Known, name: string): Reason | null {
+export function findIncompleteStop({ document, nodes }: Reports, name: string): Reason | null {
   const node = document.placements[name]?.node ?? '';
   const { health, jobs } = nodes[node] ?? {};
   return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean

@@ -35,7 +35,13 @@ import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
 import { withObstacles } from './obstacle.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
 import { decidePlacements } from './placement.js';
-import { trackPackageChanges, buildPackageStatuses, updatePackageAlarms, nodeRoles } from './report.js';
+import {
+  trackPackageChanges,
+  buildPackageStatuses,
+  doubtPackageAlarms,
+  updatePackageAlarms,
+  nodeRoles,
+} from './report.js';
 import type { PackagesState, PlacementInputContext, PlacementStageContext } from './state.js';
 import {
   arePlacementInputsUnchanged,
@@ -170,8 +176,10 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
   const document = membership.clusterState(context.membership);
   // No package can start without a coordinator, so reset the timers that measure how long a problem has lasted. They
   // start again once there is a coordinator.
-  if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null))
+  if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null)) {
+    doubtPackageAlarms(context);
     return void (state.since = {});
+  }
   // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
   // report a start as overdue.
   if (document?.digest !== context.env.cluster.digest) return void (state.since = {});

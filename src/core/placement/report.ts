@@ -1,97 +1,34 @@
 /** Derives each package's state for the status output and the alarms. */
 import type { PlacementAlarm, PlacementFacts } from '../alarm.js';
 import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../journal.js';
-import { compareVersions, formatStateVersion } from '../membership/cluster-state.js';
 import { needsManualFencing } from '../membership/exclusive.js';
 import { bansOf } from './bans.js';
 import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';
-import { isRelayed } from '../membership/relayed-move.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
-import type { LocalPackageState } from '../environment.js';
+import { assessAvailability, type AvailabilityFacts } from '../availability.js';
+import type { Package } from '../../config/cluster.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
 import { packageChecksStatus } from './check-results.js';
 import { prerequisiteProblems } from './prerequisites.js';
-import { failureInCurrentPlacement, isDisabledByFailure, findIncompleteStop } from './failed-programs.js';
 import { findLock } from './locks.js';
-import { isLeftToOtherSoftware } from './other-software.js';
 import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
 import { predictFailoverReadiness } from './failover-readiness.js';
 import { decidePlacements, type PlacementDecision } from './placement.js';
 import { outrankingNodes, packagePrioritiesStatus, preferredNode } from './priorities.js';
-import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
-import { isLeftOnUnheardNode, mayBeServedAlone } from './unheard-owner.js';
+import type { ClusterSnapshot, PlacementStageContext } from './state.js';
+import { isHeardByCoordinator, isPlacedOnSilentNode, observePackage, reportedPackageState } from './observation.js';
 import type { PlacementVerdict } from './verdict.js';
 import { explainPlacementCause } from './wording.js';
 
 /** A failover ends within this time, so a package that is not running for longer is reported. */
 const downAfterMs = ({ nodeTimeoutMs }: ClusterSnapshot): number => 2 * nodeTimeoutMs;
 
-function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
-  return job === 'suspended' ? 'halted' : job;
-}
-
-/** Returns the package's state as its owner reports it or, without a report, as its placement implies. */
-export function observedPackageState(
-  { nodes, document }: ClusterSnapshot,
-  name: string,
-): Omit<ObservedPackage, 'since'> {
-  const placement = document.placements[name];
-  const node = placement?.node ?? null;
-  const epoch = placement === undefined ? null : formatStateVersion(placement.epoch);
-  const giver = placement?.giver;
-  // The source node serves the package until a prepared move completes.
-  if (
-    giver !== undefined &&
-    nodes[giver.node]?.health === 'alive' &&
-    nodes[giver.node]!.jobs[name]?.state === 'running'
-  )
-    return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
-  if (isServedThroughRelay({ nodes, document }, name)) return { state: 'running', node, epoch };
-  // This node's cluster state is out of date if the coordinator does not hear it.
-  for (const other in nodes) {
-    const { state, epoch: its } = nodes[other]!.jobs[name] ?? {};
-    if (
-      state === 'running' &&
-      its &&
-      placement &&
-      nodes[other]!.health === 'alive' &&
-      compareVersions(its, placement.epoch) > 0
-    )
-      return { state, node: other, epoch: formatStateVersion(its) };
-  }
-  if (findIncompleteStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
-  if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
-  const there = node === null ? undefined : nodes[node];
-  const answers = there?.health === 'alive' || there?.health === 'suspect';
-  if (node === null || !answers) return { state: 'halted', node, epoch };
-  const job = there.jobs[name];
-  if (job?.held === false && failureInCurrentPlacement({ nodes, document }, name))
-    return { state: 'failed', node, epoch };
-  if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
-  if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
-  return { state: stateOf(job.state), node, epoch };
-}
-
-/** Returns whether the source node of a relayed move forwards the clients to a node that has yet to report running. */
-function isServedThroughRelay({ nodes, document }: Pick<ClusterSnapshot, 'nodes' | 'document'>, name: string): boolean {
-  const placement = document.placements[name];
-  if (!isRelayed(placement) || placement.state !== 'run') return false;
-  const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
-  // In a move back, the destination node is still draining (rule M8).
-  const isDraining = placement.giver.drainMs !== undefined && stateOn(placement.node) === 'halting';
-  return stateOn(placement.giver.node) === 'halting' && (stateOn(placement.node) === 'starting' || isDraining);
-}
-
-function isServedByOther({ env }: PlacementStageContext, { document }: ClusterSnapshot, name: string): boolean {
-  return isLeftToOtherSoftware(env.self.name, env.jobs[name], document.orders);
-}
-
 /** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
 export function trackPackageChanges(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
   const { state, now } = context;
   for (const { name } of snapshot.packages) {
-    const observed = observedPackageState(snapshot, name);
+    const observed = reportedPackageState(snapshot, name);
     const before = state.seen[name];
     if (before !== undefined && before.state === observed.state && before.node === observed.node) {
       before.epoch = observed.epoch;
@@ -134,7 +71,7 @@ export function updatePackageAlarms(
 ): void {
   const keys = new Set<string>();
   for (const { what, ...facts } of [
-    ...dueAlarms(context, snapshot, decided),
+    ...snapshot.packages.flatMap((pkg) => placementAlarms(context, snapshot, pkg, decided.verdicts[pkg.name])),
     ...prerequisiteAlarms(context, snapshot),
   ]) {
     const key = `${what} ${facts.package}`;
@@ -144,50 +81,57 @@ export function updatePackageAlarms(
   clearAlarmsWhere(context, (_, key) => !keys.has(key));
 }
 
-/** Returns the placement alarms that apply now. A planned move raises none. */
-function dueAlarms(
+/** Without a coordinator, the alarms are not evaluated, and nodes that this one cannot reach may have started a package. */
+export function doubtPackageAlarms(context: PlacementStageContext): void {
+  for (const [key, { what, about, details }] of Object.entries(context.state.alarms))
+    if (what === 'package-down' && details?.['doubt'] === undefined)
+      raiseAlarm(context, key, what, { reasons: [], ...details, package: about.package!, doubt: 'quorum-elsewhere' });
+}
+
+/** Returns the placement alarms that apply to the package now. A planned move raises none. */
+function placementAlarms(
   context: PlacementStageContext,
   snapshot: ClusterSnapshot,
-  { verdicts }: PlacementDecision,
+  pkg: Package,
+  verdict: PlacementVerdict | undefined,
 ): DueAlarm[] {
-  const { orders } = snapshot.document;
-  return snapshot.packages.flatMap((pkg): DueAlarm[] => {
-    const { name, enabled } = pkg;
-    const verdict = verdicts[name];
-    if (
-      verdict === undefined ||
-      verdict.cause === 'kept' ||
-      orders.clusterHalted ||
-      orders.packages[name]?.halted === true
-    )
-      return [];
-    const due: DueAlarm[] = [];
-    const { alarm, delay } = verdict;
-    const why = delay === undefined ? verdict.why : [...verdict.why, delay];
-    const node = snapshot.document.placements[name]?.node ?? null;
-    if (alarm !== undefined)
-      due.push({ what: alarm, package: name, reasons: why, ...(verdict.to === 'node' && { staysOn: node! }) });
-    const isEnabled = orders.packages[name]?.enabled ?? enabled;
-    const { state } = observedPackageState(snapshot, name);
-    const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
-    if (state !== 'running' && isServedByOther(context, snapshot, name)) return due;
-    // No node has probed the addresses yet, and during a cutover keepalived is still serving them.
-    if (verdict.awaitsPreferred) return due;
-    // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
-    if (context.env.jobs[name]?.wasUnleased) return due;
-    const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(pkg)));
-    if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, downAfterMs(snapshot))) {
-      if (isLeftOnUnheardNode(context, snapshot, name, () => verdict)) return due;
-      const awaited = snapshot.awaited?.[name] ?? null;
-      const reasons = awaited === null ? why : [...why, awaited];
-      due.push({
-        what: 'package-down',
-        package: name,
-        reasons: reasons.length > 0 ? reasons : [{ code: 'not-running-yet', on: node }],
-      });
-    }
-    return due;
-  });
+  const { name } = pkg;
+  const facts = observePackage(context, snapshot, pkg);
+  if (verdict === undefined || verdict.cause === 'kept' || facts.isStopped) return [];
+  const { state, doubt } = assessAvailability({ ...facts, isOverdue: true });
+  const about = { package: name, ...(doubt && { doubt }) };
+  const { alarm, delay } = verdict;
+  const why = delay === undefined ? verdict.why : [...verdict.why, delay];
+  const node = snapshot.document.placements[name]?.node ?? null;
+  const due: DueAlarm[] = alarm
+    ? [{ what: alarm, ...about, reasons: why, ...(verdict.to === 'node' && { staysOn: node! }) }]
+    : [];
+  if (state !== 'down' || !isOverdue(context, snapshot, pkg, facts, verdict)) return due;
+  const awaited = snapshot.awaited?.[name] ?? null;
+  const reasons = awaited === null ? why : [...why, awaited];
+  return [
+    ...due,
+    { what: 'package-down', ...about, reasons: reasons.length > 0 ? reasons : [{ code: 'not-running-yet', on: node }] },
+  ];
+}
+
+/** Returns whether a package that is down should have started by now. */
+function isOverdue(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  pkg: Package,
+  { state, node, enabled }: AvailabilityFacts,
+  verdict: PlacementVerdict,
+): boolean {
+  const { name } = pkg;
+  // No node has probed the addresses yet, and during a cutover keepalived is still serving them.
+  if (verdict.awaitsPreferred) return false;
+  // Rule O5: the addresses that a sole voter's previous daemon left keep answering until this one is elected.
+  if (context.env.jobs[name]?.wasUnleased) return false;
+  const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+  if (isBusy && !snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(pkg))) return false;
+  const isLate = (enabled || state === 'failed') && snapshot.lasts(`down ${name}`, downAfterMs(snapshot));
+  return isLate && !isHeardByCoordinator(context, snapshot, name, () => verdict);
 }
 
 function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
@@ -247,10 +191,11 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     (decided ??= decidePlacements(snapshot, orders)).verdicts[name];
   const failbacks = failbackStatuses(context, snapshot, verdictOf);
   return snapshot.packages.map((pkg) => {
-    const { name, enabled, resources } = pkg;
+    const { name, resources } = pkg;
     const priorities = packagePrioritiesStatus(snapshot, pkg);
     const checks = packageChecksStatus(snapshot, pkg);
-    const { state, node, epoch } = observedPackageState(snapshot, name);
+    const facts = observePackage(context, snapshot, pkg);
+    const { state, node, epoch, enabled, isStopped, isServedByOther, mayServe } = facts;
     const ready = elsewhere[name];
     const lacks = Object.entries(prerequisiteProblems(context, snapshot, pkg) ?? {}).map(
       ([where, reasons]) => [where, reasons?.map(snapshot.wording.reason) ?? null] as const,
@@ -264,21 +209,22 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const moveFallback = membership.describeMoveFallback(context.env, context.membership, pkg);
     const since = context.state.seen[name]?.since ?? context.state.startedAt;
     const isOnUnheardNode =
-      context.now - since >= downAfterMs(snapshot) &&
-      isLeftOnUnheardNode(context, snapshot, name, () => verdictOf(name));
+      facts.forMs >= downAfterMs(snapshot) && isHeardByCoordinator(context, snapshot, name, () => verdictOf(name));
     return {
       name,
       state,
       since,
       node,
       epoch,
-      enabled: orders.packages[name]?.enabled ?? enabled,
+      enabled,
       locked: findLock(orders, `package ${name}`) !== null,
       addresses,
-      ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
-      ...(state !== 'running' && isServedByOther(context, snapshot, name) && { isServedByOther: true as const }),
-      ...(isOnUnheardNode && { isOnUnheardNode }),
-      ...(mayBeServedAlone(context, snapshot, name) && { mayBeServedAlone: true as const }),
+      ...(isStopped && { isStopped }),
+      ...(isServedByOther && { isServedByOther }),
+      ...(mayServe && { mayServe }),
+      ...(isOnUnheardNode && { isOnUnheardNode, mayServe: 'heard-by-coordinator' as const }),
+      ...(context.env.cluster.quorum === 'none' &&
+        isPlacedOnSilentNode(snapshot, name) && { mayBeServedAlone: true as const }),
       ...(netsDown.length > 0 && { netsDown }),
       ...(netsLossy.length > 0 && { netsLossy }),
       ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),

@@ -314,3 +314,8 @@ export interface LastPlacementInputs {
 export function countDroppedInput({ state }: PlacementStageContext, reason: PlacementInputDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
+
+/** The cluster state, and what each node last reported about its packages. */
+export interface Reports extends Pick<ClusterSnapshot, 'document'> {
+  nodes: Record<string, Pick<NodeSnapshot, 'health' | 'jobs'>>;
+}

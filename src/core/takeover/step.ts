@@ -173,6 +173,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'keys-read':
     case 'file-read':
     case 'draft-withdrawn':
+    case 'delivery-changed':
     case 'file-taken':
     case 'serial-changed':
     case 'serial-received':

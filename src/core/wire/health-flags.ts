@@ -3,7 +3,7 @@
  * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
  * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Missing routes come
  * next, as a count and then a network index and a byte of flags for each. The degree of isolation is the last byte.
- * Later versions may add flags and append bytes.
+ * Later versions may add tests and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
  */
@@ -17,6 +17,7 @@ const ASKS_FOR_TIME = 8;
 const SEEKS_ROLE = 16;
 const NEEDS_DEPARTING_VOTES = 32;
 const IS_NEWCOMER = 64;
+const CANNOT_NOTIFY = 128;
 const AGE_LENGTH = 4;
 
 const ROUTE_IPV6 = 1;
@@ -65,6 +66,8 @@ export interface NodeHealthFlags {
   seeksRole?: true;
   /** Whether the coordinator asks the voters that are about to stop to wait until it has removed them (rule V5). */
   needsDepartingVotes?: true;
+  /** Whether the node's notifications are failing, so that another node should send them. */
+  cannotNotify?: true;
   /** Absent if no test fails. */
   failedTests?: ReadinessTest[];
   /** The node's networks, by index, that stay on a failed interface although another one works. Absent if none does. */
@@ -87,6 +90,7 @@ export function encodeHealthFlags({
   asksForTime,
   seeksRole,
   needsDepartingVotes,
+  cannotNotify,
   failedTests = [],
   strandedNets = [],
   newcomerForS,
@@ -98,6 +102,7 @@ export function encodeHealthFlags({
     (losesLease ? LOSES_LEASE : 0) |
     (outlastsLease ? OUTLASTS_LEASE : 0) |
     (asksForTime ? ASKS_FOR_TIME : 0) |
+    (cannotNotify ? CANNOT_NOTIFY : 0) |
     (seeksRole ? SEEKS_ROLE : 0) |
     (needsDepartingVotes ? NEEDS_DEPARTING_VOTES : 0) |
     (newcomerForS === undefined ? 0 : IS_NEWCOMER);
@@ -139,6 +144,7 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...((flags & ASKS_FOR_TIME) !== 0 && { asksForTime: true }),
     ...((flags & SEEKS_ROLE) !== 0 && { seeksRole: true }),
     ...((flags & NEEDS_DEPARTING_VOTES) !== 0 && { needsDepartingVotes: true }),
+    ...((flags & CANNOT_NOTIFY) !== 0 && { cannotNotify: true }),
     ...(failedTests.length > 0 && { failedTests }),
     ...(stranded > 0 && { strandedNets: [...bytes!.subarray(3, 3 + stranded)] }),
     ...(hasAge && { newcomerForS: numberAt(bytes!, 3 + stranded, AGE_LENGTH) }),

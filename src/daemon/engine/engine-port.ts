@@ -45,6 +45,8 @@ export interface EngineSettings {
   hookStates: ReadonlyMap<string, HookState>;
   /** The packages with hooks that keepalived is running on this host, as master or as backup. */
   keepalivedPackages: string[];
+  /** The wall clock time until which the previous daemon is known to have run. */
+  lastAliveAt?: number | undefined;
   version: string;
   /** The kernel's boot ID, which is stored in recordings. */
   boot?: string;
@@ -63,6 +65,7 @@ export type MessageToEngine =
    */
   | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' | 'draft-withdrawn' } }
   | { ask: 'listeners'; input: MoveListenerInput }
+  | { ask: 'delivery'; input: Input & { kind: 'delivery-changed' } }
   | { ask: 'take'; input: AgentChannelInput }
   | { ask: 'take-answer'; input: ArbiterInput }
   /** Requests a state snapshot, so that the recording can continue in a new file. */

@@ -100,7 +100,8 @@ class Engine {
       { cluster, file, version, node, incarnation, seed, seal, cipher, keys, wording: ENGLISH },
       this.#startedAt,
     );
-    this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
+    const absentMs = settings.lastAliveAt && Math.max(0, Date.now() - settings.lastAliveAt);
+    this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node, absentMs);
     this.#sharing = new UptimeSharing(this.#node, {
       cipher: this.#keyring.cipher,
       send: (datagrams) => this.#driver.sendDatagrams(datagrams),
@@ -216,6 +217,7 @@ class Engine {
         else this.#handleInput(message.input);
         break;
       case 'listeners':
+      case 'delivery':
         this.#handleInput(message.input);
         break;
       case 'take':

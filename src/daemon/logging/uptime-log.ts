@@ -2,6 +2,8 @@
  * Copies the few event log entries that `baton report` needs to a separate file. They must be kept for years, whereas
  * program output can push everything out of the event log's files within hours.
  */
+import { statSync, utimes } from 'node:fs';
+import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
 import type { JournalLine } from '../../client/document.js';
 import {
@@ -19,10 +21,22 @@ const FILE_SIZE = '5M';
  * daemon writes no final entry, and the report counts all time after the newest entry as unknown.
  */
 const ALIVE_EACH_MS = 15 * 60_000;
+/** The file's modification time is renewed at this interval. It dates a power cut without making the file grow. */
+const TOUCH_EACH_MS = 10_000;
+
+/** Returns the wall clock time until which the previous daemon ran. It must be called before the log is opened. */
+export function readLastAliveTime(stateDir: string): number | undefined {
+  try {
+    return statSync(join(stateDir, UPTIME_FILE_NAME)).mtimeMs;
+  } catch {
+    return undefined;
+  }
+}
 
 export class UptimeLog {
   readonly #file: ResilientLogFile;
   readonly #timer = setInterval(() => this.#markAlive(), ALIVE_EACH_MS).unref();
+  readonly #touchTimer: NodeJS.Timeout;
   /** The newest entry, and its arrival time on this thread's clock. */
   #newest: { line: JournalLine; seenAt: number } | null = null;
 
@@ -34,6 +48,10 @@ export class UptimeLog {
       { path: stateDir, size: FILE_SIZE, rotate: UPTIME_FILES_KEPT },
       () => undefined,
     );
+    // The next call waits for this one, so that a hung disk cannot fill the thread pool.
+    const touch = (): void =>
+      utimes(join(stateDir, UPTIME_FILE_NAME), new Date(), new Date(), () => this.#touchTimer.refresh());
+    this.#touchTimer = setTimeout(touch, TOUCH_EACH_MS).unref();
   }
 
   /** Receives every event log entry, and writes the ones that the report needs. */
@@ -45,6 +63,7 @@ export class UptimeLog {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
+    clearTimeout(this.#touchTimer);
     this.#markAlive();
     await this.#file.close();
   }

@@ -1,6 +1,6 @@
 /** Defines the structure of an entry in the alarm catalog. */
 import type { AlarmName } from '../../core/cause.js';
-import type { PackageNotUpReason } from './service-state.js';
+import type { PackageNotUpReason } from '../../core/availability.js';
 import type { AlarmFacts, AlarmPlace } from '../../core/alarm.js';
 import type { AlarmWords } from '../../core/status.js';
 
@@ -22,6 +22,16 @@ export interface ProblemTraits {
   family?: 'package' | 'node' | 'nic';
   /** The state always follows from an operator's order. */
   isOrdered?: true;
+  /** How long the problem must last before it is notified, if that is longer than the default. */
+  delayMs?: number;
+  /** After this long, a node notifies the problem itself, because the node that reports for the cluster may not have it. */
+  selfReportMs?: number;
+  /** It is a fault that people look for, which a message names before its consequences. The lowest number comes first. */
+  causeRank?: number;
+  /** Notifications treat all alarms with this code as one problem, whatever they are about. */
+  isOneProblem?: true;
+  /** Incidents leave it out, because an outage or an event tells people the same. */
+  isSingleOnly?: true;
 }
 
 /**

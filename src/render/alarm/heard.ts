@@ -9,3 +9,7 @@ export function onlineNodeNames({ node, peers }: NodeStatus): string[] {
 export function isNodeOnline(status: NodeStatus, node: string): boolean {
   return onlineNodeNames(status).includes(node);
 }
+
+export function cannotNotify({ membership }: NodeStatus, node: string): boolean {
+  return membership?.cannotNotify?.includes(node) === true;
+}

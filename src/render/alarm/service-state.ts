@@ -1,11 +1,19 @@
-/** Decides the state of each package as its clients see it, from the status of one node. */
-import { causeTraits } from '../../core/placement-causes.js';
+/** Reads each package's record of availability from the status of one node, and maps it to the verdict that people see. */
+import { memoizeByObject } from '../../core/computed-once.js';
 import type { AlarmName } from '../../core/cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
+import type { Doubt } from '../../core/status-details.js';
 import type { Reason } from '../../core/reason.js';
 import { describeReason } from '../wording/reasons.js';
-import { findServiceFault } from '../../core/service-fault.js';
+import {
+  assessAvailability,
+  findServiceFault,
+  type AvailabilityFacts,
+  type AvailabilityRecord,
+  type PackageNotUpReason,
+  type ServiceFault,
+} from '../../core/availability.js';
 import { formatPackageLabel } from '../../core/placement/wording.js';
 import { describeServiceFault } from '../wording/service-fault.js';
 
@@ -21,22 +29,6 @@ export type Severity = 'critical' | 'warning';
  */
 export type Availability = 'up' | 'degraded' | 'down' | 'stopped' | 'unknown';
 
-/** The kinds of reason why a package is not fully up. `changing` means that a start or stop is in progress. */
-export type PackageNotUpReason =
-  | 'quorum'
-  | 'node'
-  | 'network'
-  | 'route'
-  | 'address'
-  | 'provider'
-  | 'unreachable'
-  | 'check'
-  | 'program'
-  | 'changing'
-  | 'operator'
-  | 'maintenance'
-  | 'other';
-
 export interface ServiceState {
   name: string;
   state: Availability;
@@ -44,6 +36,7 @@ export interface ServiceState {
   severity: Severity | null;
   /** The node on which the package runs, last ran or is to run. */
   node: string | null;
+  doubt: Doubt | null;
   addresses: string[];
   programs: string[];
   /** The kind of reason why the package is not up. It is null if the package is up. */
@@ -61,42 +54,40 @@ export interface ServiceState {
 
 type Finding = Pick<ServiceState, 'state' | 'severity' | 'cause' | 'reason' | 'blockers'>;
 
-const down = (cause: PackageNotUpReason, reason: string): Finding => ({
-  state: 'down',
-  severity: 'critical',
-  cause,
-  reason,
-});
-
-/** A node that is not a member knows nothing about the packages, and its lack of quorum does not affect them. */
-const outsideCluster = (reason: string): Finding => ({
-  state: 'unknown',
-  severity: 'warning',
-  cause: 'quorum',
-  reason,
-});
-
 /** Above this number, a sentence counts packages instead of naming each one. */
 const NAMED_MAX = 3;
 
 /** Returns the state of every package, in the order of the configuration file. */
 export function serviceStates(status: NodeStatus): ServiceState[] {
-  const alarms = new Map<string | undefined, Alarm[]>();
-  for (const alarm of status.alarms) {
-    const name = alarm.about.package;
-    alarms.set(name, [...(alarms.get(name) ?? []), alarm]);
-  }
-  return status.packages.map((pkg) => {
-    const finding = assessPackage(status, pkg, (what) => alarms.get(pkg.name)?.find((alarm) => alarm.what === what));
-    return {
-      name: pkg.name,
-      node: pkg.node,
-      addresses: clientAddresses(pkg),
-      programs: pkg.programs?.map(({ name }) => name) ?? [],
-      ...finding,
-      evidence: finding.state === 'up' ? evidenceOfService(pkg) : finding.reason,
-    };
-  });
+  return status.packages.map((pkg) => serviceState(status, pkg));
+}
+
+const alarmsByPackage = memoizeByObject(
+  (alarms: readonly Alarm[]) => new Map(alarms.map((it) => [`${it.what} ${it.about.package}`, it])),
+);
+
+export function serviceState(status: NodeStatus, pkg: PackageStatus): ServiceState {
+  const alarm: AlarmLookup = (what) => alarmsByPackage(status.alarms).get(`${what} ${pkg.name}`);
+  const record = assessAvailability(factsOf(status, pkg, alarm));
+  const finding: Finding =
+    record.state === 'up'
+      ? findImpairment(status, pkg, alarm)
+      : { ...verdictOf(record), cause: record.cause, ...explain(status, pkg, record, alarm) };
+  return {
+    name: pkg.name,
+    node: record.node,
+    doubt: record.doubt,
+    addresses: clientAddresses(pkg),
+    programs: pkg.programs?.map(({ name }) => name) ?? [],
+    ...finding,
+    evidence: finding.state === 'up' ? evidenceOfService(pkg) : finding.reason,
+  };
+}
+
+function verdictOf({ state, cause, isPlanned, doubt }: AvailabilityRecord): Pick<ServiceState, 'state' | 'severity'> {
+  if (state !== 'down') return { state, severity: state === 'unknown' && cause !== 'maintenance' ? 'warning' : null };
+  const severity = isPlanned ? null : 'critical';
+  return { state: doubt === null ? state : doubt === 'clients-answered' ? 'degraded' : 'unknown', severity };
 }
 
 function evidenceOfService({ node, checks, provider, reachability }: PackageStatus): string {
@@ -115,7 +106,7 @@ export function clientAddresses({ addresses, provider }: PackageStatus): string[
 
 /** Returns whether the package is down, or may be down because of a fault. */
 export function isPackagePossiblyDown({ state, severity }: ServiceState): boolean {
-  return severity === 'critical' && state !== 'degraded';
+  return state === 'down' || (state === 'unknown' && severity === 'critical');
 }
 
 /** What must be seen to work before an outage counts as over, because the reachability stage had found it failing. */
@@ -128,6 +119,8 @@ export function proofToEndOutage({ reachability }: PackageStatus): OutageProof |
 }
 
 function hasProof({ reachability, ports = [] }: PackageStatus, proof: OutageProof): boolean {
+  // A firewall that blocks the service usually lets pings pass.
+  if (reachability?.code === 'address-only') return proof === 'address';
   if (reachability === undefined || reachability.code === 'no-probes') return true;
   if (reachability.state !== 'reachable' || (proof === 'check' && reachability.hasUnprovenCheck)) return false;
   if (proof !== 'clients' || ports.every(({ origin }) => origin === 'observed')) return true;
@@ -141,84 +134,116 @@ function hasProof({ reachability, ports = [] }: PackageStatus, proof: OutageProo
  * unknown state does not end it, and neither does a restart of batond, which forgets the results of the health checks
  * and of the probes, and which ports have answered clients.
  */
-export function isOutageOver(
-  { state, severity, cause }: ServiceState,
-  pkg: PackageStatus,
-  proof?: OutageProof,
-): boolean {
+export function isOutageOver(status: NodeStatus, pkg: PackageStatus, proof?: OutageProof): boolean {
+  const { state, severity, cause } = serviceState(status, pkg);
   const { checks, priorities, node } = pkg;
   if (state === 'unknown') return cause === 'address';
   if (state !== 'stopped' && proof !== undefined && !hasProof(pkg, proof)) return false;
   const isUnverified = checks?.[node ?? '']?.passes === null || priorities?.[node ?? '']?.isServiceUnverified === true;
-  return state === 'stopped' || (severity !== 'critical' && !isUnverified);
+  return state === 'stopped' || (state !== 'down' && severity !== 'critical' && !isUnverified);
 }
 
 /** Returns the package's alarm with that code, if it is raised. */
 type AlarmLookup = (what: AlarmName) => Alarm | undefined;
 
-function assessPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
-  const { state, node } = pkg;
-  const isOnline = node !== null && isNodeOnline(status, node);
-  if (hasNodeAlarm(status, 'node-removed')) return outsideCluster(`${status.node} has been removed from the cluster`);
-  if (state === 'running' && isOnline) return assessRunningPackage(status, pkg, alarm);
-  if (isStoppedByOperator(status, pkg, alarm)) {
-    const reason = pkg.enabled ? 'an operator stopped it' : 'it is disabled';
-    return { state: 'stopped', severity: null, cause: 'operator', reason };
-  }
-  if (node !== null && !isOnline && status.maintenance) {
-    const reason = `the cluster is in maintenance mode, and batond on ${node} does not answer`;
-    return { state: 'unknown', severity: null, cause: 'maintenance', reason };
-  }
-  if (status.peers.some((peer) => peer.node === node && peer.isRestarting)) {
-    const reason = `batond on ${node} is restarting, which normally does not interrupt the service`;
-    return { state: 'unknown', severity: null, cause: 'maintenance', reason };
-  }
-  if (pkg.isServedByOther || alarm('address-in-use')) {
-    const reason = 'other software is serving its virtual IP, so baton has not started it';
-    return { state: 'unknown', severity: 'warning', cause: 'address', reason };
-  }
-  if (status.membership?.quorum === false) return assessWithoutQuorum(status);
-  const { coordinator = null, committed } = status.membership ?? {};
-  if (coordinator !== null && committed === null && isUnheardBy(status, coordinator))
-    return outsideCluster(`${status.node} has not joined the cluster yet, and cannot reach ${coordinator}`);
-  if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
-  if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
-  if (pkg.isOnUnheardNode) {
-    const reason = `${status.node} cannot reach ${node}, but the coordinator ${coordinator} has not started a failover`;
-    return { state: 'unknown', severity: 'critical', cause: 'node', reason };
-  }
-  const isNodeAway = node !== null && !isOnline;
-  const blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
-  const isFenced = status.membership?.fences.some((it) => it.node === node && it.state === 'shut');
-  if (pkg.mayBeServedAlone && !isFenced) {
-    const others = (blockers ?? []).filter((it) => it.code !== 'node-health' || it.node !== node);
-    const text = `${node} is offline, but with "quorum: none" it may still be serving the package`;
-    const reasons: Reason[] = [{ code: 'quoted', text, node: node! }, ...others];
-    const reason = reasons.map(describeReason).join('; ');
-    return { state: 'unknown', severity: 'critical', cause: 'node', reason, blockers: reasons };
-  }
-  if (blockers) return { ...down(isNodeAway ? 'node' : 'other', blockers.map(describeReason).join('; ')), blockers };
-  if (isNodeAway) return down('node', `its node ${node} is not online`);
-  if (state === 'starting') return down('changing', `it is starting on ${node}`);
-  if (state === 'halting') return down('changing', `it is stopping on ${node}`);
-  if (node !== null) return down('changing', `it is not running on ${node}`);
-  return down('other', 'it has not been started on any node');
+function factsOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): AvailabilityFacts {
+  const { state, node, enabled } = pkg;
+  const peer = status.peers.find((it) => it.node === node);
+  const isRemoved = hasNodeAlarm(status, 'node-removed');
+  const isFenced =
+    state !== 'running' && status.membership?.fences?.some((it) => it.node === node && it.state === 'shut');
+  const releasedDoubt =
+    (peer?.isRestarting && 'restarting') ??
+    (pkg.isOnUnheardNode && 'heard-by-coordinator') ??
+    (pkg.mayBeServedAlone && 'needs-no-lease');
+  return {
+    state,
+    node,
+    enabled,
+    forMs: status.now - pkg.since,
+    nodeHealth: !isRemoved && isNodeOnline(status, node ?? '') ? 'online' : peer?.health === 'lost' ? 'lost' : 'absent',
+    decision: pkg.reasons?.[0]?.cause,
+    // A daemon of version 0.2.0 does not report `isStopped`.
+    isStopped:
+      pkg.isStopped ?? (status.halted.length > status.peers.length && state !== 'starting' && !alarm('package-down')),
+    isInMaintenance: status.maintenance === true,
+    isServedByOther: pkg.isServedByOther ?? alarm('address-in-use') !== undefined,
+    isOverdue: alarm('package-down') !== undefined,
+    mayServe: isFenced ? null : (pkg.mayServe ?? releasedDoubt ?? null),
+    isolation: isRemoved ? 'not-member' : findIsolation(status),
+    fault: state === 'running' ? faultOf(status, pkg, alarm) : null,
+  };
 }
 
-function isStoppedByOperator(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): boolean {
-  const { state, node, enabled, isStopped, reasons } = pkg;
-  if (state === 'failed' || state === 'unclean') return false;
-  if (isStopped) return true;
-  if (state === 'starting' || alarm('package-down')) return false;
-  if (!enabled && node === null) return true;
-  // A daemon of version 0.2.0 does not report `isStopped`.
-  const isClusterStopped = [status.node, ...status.peers.map((peer) => peer.node)].every((name) =>
-    status.halted.includes(name),
-  );
-  const { isCommand, isMove } = causeTraits(reasons?.[0]?.cause ?? '');
-  if (isClusterStopped || (isCommand && !isMove)) return true;
-  if (reasons?.[0]?.cause === 'check-failed') return false;
-  return !enabled && state === 'halted' && isNodeOnline(status, node!) && status.membership?.quorum !== false;
+function faultOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): ServiceFault | null {
+  const { node, netsDown = [], checks, priorities, reachability, ports, programs } = pkg;
+  const hasAddresses = pkg.addresses.length > 0;
+  const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
+  const local = { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs };
+  return findServiceFault({
+    node: node!,
+    netsDown,
+    checks,
+    priorities,
+    reachability,
+    ports,
+    provider: pkg.provider?.state,
+    hasAlarm: (what) => alarm(what) !== undefined,
+    local: node === status.node ? local : null,
+  });
+}
+
+const UNCHECKED_SERVICE: Partial<Record<Doubt, string>> = {
+  'needs-no-lease': 'with "quorum: none"',
+  unfenced: 'with "fence: none"',
+  unleased: 'its gate stays open, so',
+};
+
+/** Words the record of a package that is not up. */
+function explain(
+  status: NodeStatus,
+  pkg: PackageStatus,
+  record: AvailabilityRecord,
+  alarm: AlarmLookup,
+): Pick<ServiceState, 'reason' | 'blockers'> {
+  const { node, cause, doubt } = record;
+  const isPlacement = (cause === 'node' || cause === 'other') && doubt !== 'heard-by-coordinator';
+  let blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
+  const why = doubt && UNCHECKED_SERVICE[doubt];
+  if (why) {
+    const text = `${cause === 'node' ? node : 'its former node'} is offline, but ${why} it may still be serving the package`;
+    const others = (blockers ?? []).filter((it) => it.code !== 'node-health' || it.node !== node);
+    blockers = [{ code: 'quoted', text, ...(node && { node }) }, ...others];
+  }
+  return isPlacement && blockers
+    ? { reason: blockers.map(describeReason).join('; '), blockers }
+    : { reason: reasonOf(status, pkg, record) };
+}
+
+function reasonOf(
+  status: NodeStatus,
+  { state, enabled }: PackageStatus,
+  { node, cause, doubt, fault }: AvailabilityRecord,
+): string {
+  const { node: self, membership } = status;
+  if (fault !== null) return describeServiceFault(fault);
+  if (cause === 'operator') return enabled ? 'an operator stopped it' : 'it is disabled';
+  if (doubt === 'restarting') return `batond on ${node} is restarting, which normally does not interrupt the service`;
+  if (cause === 'maintenance') return `the cluster is in maintenance mode, and batond on ${node} does not answer`;
+  if (doubt === 'other-software') return 'other software is serving its virtual IP, so baton has not started it';
+  if (doubt === 'heard-by-coordinator')
+    return `${self} cannot reach ${node}, but the coordinator ${membership?.coordinator} has not started a failover`;
+  if (cause === 'quorum') {
+    if (doubt === null) return 'the cluster has no quorum';
+    if (hasNodeAlarm(status, 'node-removed')) return `${self} has been removed from the cluster`;
+    const lack = doubt === 'not-member' ? 'has not joined the cluster yet,' : 'has no quorum';
+    return `${self} ${lack} and cannot reach ${unreachedNodes(status).join(', ')}`;
+  }
+  if (state === 'unclean') return `it could not be stopped completely on ${node}`;
+  if (state === 'failed') return `one of its programs failed on ${node}`;
+  if (cause === 'node') return `its node ${node} is not online`;
+  if (node === null) return 'it has not been started on any node';
+  return `it is ${state === 'starting' ? state : state === 'halting' ? 'stopping' : 'not running'} on ${node}`;
 }
 
 /** A peer whose heartbeats arrive acts without this node if it receives none in return. */
@@ -227,55 +252,39 @@ function isUnheardBy({ paths }: NodeStatus, name: string): boolean {
   return toPeer.length > 0 && toPeer.every(({ state }) => state === 'down');
 }
 
-/**
- * Assesses a package while this node has no quorum. The nodes that it cannot reach may have a quorum of their own, and
- * may be serving the package.
- */
-function assessWithoutQuorum(status: NodeStatus): Finding {
-  const { node, peers, membership } = status;
-  const silent = peers
-    .filter(
-      ({ node, health }) =>
-        health === 'lost' || health === 'unheard' || (health === 'alive' && isUnheardBy(status, node)),
-    )
-    .map((peer) => peer.node);
-  const voters = membership?.voters ?? [];
+function unreachedNodes(status: NodeStatus): string[] {
+  const { node: self, peers, membership } = status;
+  const silent = peers.filter(
+    ({ node, health }) =>
+      health === 'lost' || health === 'unheard' || (health === 'alive' && isUnheardBy(status, node)),
+  );
   // A voter that this node's configuration no longer lists may still be running under the former one.
-  const listed = [node, '@arbiter', ...peers.map((peer) => peer.node)];
-  silent.push(...voters.filter((name) => !listed.includes(name)));
-  const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
-  // An operator may have forced the nodes for which this one waits to go on without it.
-  const isWaiting = ['boot', 'voters', 'latest-state'].includes(membership?.waitingFor ?? '');
-  const mayBeLeftOut = isWaiting || membership?.isLeftOut === true;
-  // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
-  // Otherwise the unreachable nodes need a majority, or the support of nodes that this one does reach.
-  const mayServe = silent.length > 0 && (voters.length <= 2 || mayBeLeftOut || 2 * votes > voters.length);
-  if (!mayServe) return down('quorum', 'the cluster has no quorum');
-  if (membership?.voters?.length === 0 && !hasNodeAlarm(status, 'state-lost'))
-    return outsideCluster(`${node} has not joined the cluster yet, and cannot reach ${silent.join(', ')}`);
-  const reason = `${node} has no quorum and cannot reach ${silent.join(', ')}`;
-  return { state: 'unknown', severity: 'critical', cause: 'quorum', reason };
+  const listed = [self, '@arbiter', ...peers.map(({ node }) => node)];
+  return [...silent.map(({ node }) => node), ...(membership?.voters ?? []).filter((name) => !listed.includes(name))];
 }
 
-function assessRunningPackage(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
+/** The nodes that a node without a quorum cannot reach may have a quorum of their own. */
+function findIsolation(status: NodeStatus): AvailabilityFacts['isolation'] {
+  const { quorum, coordinator, committed, voters = [], waitingFor = '', isLeftOut } = status.membership ?? {};
+  if (quorum !== false)
+    return coordinator && committed === null && isUnheardBy(status, coordinator) ? 'not-member' : null;
+  const silent = unreachedNodes(status);
+  const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
+  // An operator may have forced the nodes for which this one waits to go on without it.
+  const mayBeLeftOut = ['boot', 'voters', 'latest-state'].includes(waitingFor) || isLeftOut === true;
+  // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
+  // Otherwise the unreachable nodes need a majority, or the support of nodes that this one does reach.
+  if (silent.length === 0 || !(voters.length <= 2 || mayBeLeftOut || 2 * votes > voters.length)) return 'lost';
+  return voters.length === 0 && !hasNodeAlarm(status, 'state-lost') ? 'not-member' : 'quorum-elsewhere';
+}
+
+/** Finds what is wrong with a package that is up. */
+function findImpairment(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
   const node = pkg.node!;
   const isHere = node === status.node;
-  const { netsDown = [], checks, priorities, reachability } = pkg;
+  const { priorities, reachability } = pkg;
   // The status contains only this node's program states, so use them only if the package is on this node.
   const programs = isHere ? (pkg.programs ?? []) : [];
-  const hasAddresses = pkg.addresses.length > 0;
-  const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
-  const fault = findServiceFault({
-    node,
-    netsDown,
-    checks,
-    priorities,
-    reachability,
-    provider: pkg.provider?.state,
-    hasAlarm: (what) => alarm(what) !== undefined,
-    local: isHere ? { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs } : null,
-  });
-  if (fault !== null) return down(fault.cause, describeServiceFault(fault));
   if (alarm('address-conflict')) {
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };

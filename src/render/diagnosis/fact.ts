@@ -17,7 +17,11 @@ export const STATE_KINDS = {
   'package-degraded': { ...PACKAGE, news: ['{package} is degraded', '{package} is healthy again'] },
   'package-unknown': { ...PACKAGE, news: ['The state of {package} is unknown', '{package} is up'] },
   'package-stopped': { ...PACKAGE, isOrdered: true, news: ['{package} is stopped', '{package} is up again'] },
-  'no-standby': { scope: 'cluster', news: ['{package} has no healthy standby', '{package} has a standby again'] },
+  'no-standby': {
+    scope: 'cluster',
+    delayMs: 30_000,
+    news: ['{package} has no healthy standby', '{package} has a standby again'],
+  },
   'no-fencing': {
     scope: 'cluster',
     news: ['{package} cannot fail over without fencing', '{package} no longer lacks fencing'],
@@ -28,14 +32,21 @@ export const STATE_KINDS = {
   },
   'check-failed': {
     ...ON_NODE,
+    causeRank: 4,
     news: ['{node} fails the health check of {package}', '{node} passes the checks of {package} again'],
   },
   banned: { ...ON_NODE, news: ['{node} failed to run {package}', '{package} may run on {node} again'] },
   'node-suspect': { ...NODE, news: ['{node} is missing heartbeats', '{node} is online'] },
-  'node-unheard': { ...NODE, news: ['No heartbeat has arrived from {node}', '{node} is online'] },
+  // Servers take different times to boot after a power cut, and their networks take time to come up.
+  'node-unheard': { ...NODE, delayMs: 60_000, news: ['No heartbeat has arrived from {node}', '{node} is online'] },
   'node-stopped': { ...NODE, isOrdered: true, news: ['batond on {node} is stopped', '{node} is online again'] },
   'node-restarting': { ...NODE, isOrdered: true, news: ['batond on {node} is restarting', '{node} is online again'] },
-  'nic-down': { ...NIC, scope: 'cluster', news: ['{nic} on {node} is down', '{nic} on {node} is up again'] },
+  'nic-down': {
+    ...NIC,
+    causeRank: 3,
+    scope: 'cluster',
+    news: ['{nic} on {node} is down', '{nic} on {node} is up again'],
+  },
   'nic-suspect': { ...NIC, news: ['{nic} on {node} is being tested', '{nic} on {node} is up'] },
   'nic-impaired': {
     scope: 'cluster',

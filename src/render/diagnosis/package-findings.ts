@@ -81,6 +81,12 @@ const EFFECTS: Readonly<Record<Availability, (labels: string) => string>> = {
   unknown: (labels) => `This node cannot tell whether clients can reach ${labels}.`,
 };
 
+function effectOf({ state, severity, doubt }: ServiceState, labels: string): string {
+  if (doubt === 'clients-answered')
+    return `Clients get answers from ${labels}, which may be errors unless the check is wrong.`;
+  return EFFECTS[state === 'degraded' && severity === 'warning' ? 'up' : state](labels);
+}
+
 function packageFact(status: NodeStatus, service: ServiceState): Fact {
   const { name, state, severity } = service;
   const kind = `package-${state === 'up' ? 'unknown' : state}` as const;
@@ -102,9 +108,7 @@ function describeGroup(status: NodeStatus, members: readonly ServiceState[], rea
     alike,
     title: first.cause === 'quorum' ? `Node ${status.node} has no quorum` : `${subject} ${state}`,
     text: members.length === 1 ? alike[0]!.text : `${subject} ${state === 'down' ? 'DOWN' : state}: ${reason}.`,
-    effect: EFFECTS[first.state === 'degraded' && first.severity === 'warning' ? 'up' : first.state](
-      abbreviateList(members.map(serviceLabel)),
-    ),
+    effect: effectOf(first, abbreviateList(members.map(serviceLabel))),
     packages: members.map(({ name }) => name),
   };
 }

@@ -35,13 +35,17 @@ export function topicOfDelay({ nets }: NodeStatus, net: string): Topic | undefin
   return slow.length === 1 ? `alarm path-slow ${net} ${placeText(slow[0]!)}` : undefined;
 }
 
+export function trunkThatSilenced(status: NodeStatus, node: string): DeadPaths | undefined {
+  return deadPathFaults(status).find((fault) => fault.kind === 'trunk' && silentNodesOf(fault).includes(node));
+}
+
 /** Returns the advice for a silent node if the locator knows more than that it is silent, and undefined otherwise. */
 export function adviseOnSilence(status: NodeStatus, node: string): string | undefined {
   if (isKnownToRun(status, node) || status.halted.includes(node)) return undefined;
   const faults = deadPathFaults(status).filter((fault) => silentNodesOf(fault).includes(node));
   const named = faults.find((fault) => isOwnProblem(status, fault));
   if (named) return placesToCheck(named);
-  const trunk = faults.find(({ kind }) => kind === 'trunk');
+  const trunk = trunkThatSilenced(status, node);
   if (trunk) {
     const nodes = silentNodesOf(trunk);
     const silent = nodes.length > 1 ? abbreviateList(nodes) : `${node} and a ping target`;
@@ -84,6 +88,9 @@ export function deadPathFindings(status: NodeStatus): Finding[] {
       const place = placeText(fault).replace(/^./, (first) => first.toUpperCase());
       return {
         ...createFact(status.node, 'paths-dead', { net }, `On network ${net}, ${faultObservation(fault)}.`),
+        ...(fault.kind === 'trunk' && {
+          subject: `${fault.switches?.every((it) => it.length === 1) ? place : `A trunk of network ${net}`} ${fault.alternatives ? 'may have' : 'has'} failed`,
+        }),
         title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
         ...(fault.kind === 'trunk' && status.packages.length > 0 && { effect: trunkEffect(status) }),
         action: placesToCheck(fault),

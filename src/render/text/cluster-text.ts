@@ -1,7 +1,7 @@
 /** Formats the nodes, heartbeat paths and packages for `baton status`, `baton links` and `baton why`. */
 import { describeAlarms } from '../alarm/describe.js';
 import { isNodeOnline } from '../alarm/heard.js';
-import { serviceSentence, serviceStates, type ServiceState } from '../alarm/service-state.js';
+import { serviceSentence, serviceState, serviceStates, type ServiceState } from '../alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { explainCause } from '../events/causes.js';
 import { nodeStateLabel } from '../events/states.js';
@@ -260,7 +260,7 @@ export function packageDetailText(
   isVerbose = false,
 ): string[] {
   const { membership, node } = status;
-  const service = serviceStates({ ...status, packages: [pkg] })[0]!;
+  const service = serviceState(status, pkg);
   const age = stateAge(pkg, service, status);
   const where = pkg.node === null ? '' : ` on ${pkg.node}`;
   return [

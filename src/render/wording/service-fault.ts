@@ -1,5 +1,5 @@
 /** Describes why clients are cut off from a package that is running. */
-import type { ServiceFault } from '../../core/service-fault.js';
+import type { ServiceFault } from '../../core/availability.js';
 
 /** Returns a clause without a capital or a period. */
 export function describeServiceFault(fault: ServiceFault): string {
@@ -8,7 +8,7 @@ export function describeServiceFault(fault: ServiceFault): string {
     case 'network':
       return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
     case 'check':
-      return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}`;
+      return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}${fault.isAnswering ? ', although clients get answers' : ''}`;
     case 'address':
       return fault.isGateBlocked
         ? `the gate on ${node} blocks its virtual IPs`

@@ -32,6 +32,7 @@ export class SimulatedCluster {
   readonly #exchanges = new Map<string, UptimeExchange>();
   readonly #companions = new Map<string, AbortController>();
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
+  readonly #aliveAt = new Map<string, number>();
   #skippedMs = 0;
   #lastEventAt = 0;
   #asking = 0;
@@ -41,9 +42,11 @@ export class SimulatedCluster {
     this.lab = new SimulatorLab({
       stepped: (name, input, actions, node) => {
         if (!this.#watches.has(node)) {
-          this.#watches.set(node, new PackageAvailabilityLogger(node));
+          const aliveAt = this.#aliveAt.get(name);
+          this.#watches.set(node, new PackageAvailabilityLogger(node, aliveAt && this.now - aliveAt));
           this.#exchanges.set(name, this.#createExchange(name, node));
         }
+        this.#aliveAt.set(name, this.now);
         for (const action of actions) if (action.kind === 'journal') this.#add(name, action.entry);
         const now = this.#daemon(name).now();
         const entries = this.#watches.get(node)!.observeStep(now, input, actions);

@@ -51,7 +51,7 @@ async function startNode(sender: string, url: string): Promise<(sight: Observati
   return (sight) => {
     for (const since = now; now < since + 10_000; now += 1000) {
       const status = statusOf(sender, now, since, sight);
-      office.dispatch(notifier.update([], status, Date.now()), () => notifier.firingAlerts(status));
+      office.dispatch(notifier.update([], status, Date.now()), () => notifier.firingAlerts());
     }
   };
 }

@@ -1,9 +1,9 @@
 /** An open incident must never hide a problem that is new or worse. These tests feed problems to the grouping directly. */
 import { expect, test } from 'vitest';
 import type { NotifyEvent, Severity } from '../../../src/config/model/notify-events.js';
-import type { IncidentInput } from '../../../src/companion/notify/incident.js';
-import { IncidentTracker } from '../../../src/companion/notify/incidents.js';
-import { ClusterView } from '../../../src/companion/notify/sender.js';
+import type { Condition } from '../../../src/companion/notify/conditions.js';
+import { Incidents } from '../../../src/companion/notify/incidents.js';
+import { ProblemTracker } from '../../../src/companion/notify/tracker.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 
 const statusWith = (quorum: boolean): NodeStatus =>
@@ -12,6 +12,7 @@ const statusWith = (quorum: boolean): NodeStatus =>
     node: 'alpha',
     nics: [],
     nets: [],
+    paths: [],
     halted: [],
     packages: ['web', 'db'].map((name) => ({ name, state: 'running', node: 'alpha', addresses: [] })),
     alarms: [],
@@ -19,7 +20,7 @@ const statusWith = (quorum: boolean): NodeStatus =>
     membership: { coordinator: quorum ? 'alpha' : null, quorum },
   }) as unknown as NodeStatus;
 
-function problem(event: NotifyEvent, severity: Severity, more: Partial<IncidentInput> = {}): IncidentInput {
+function problem(event: NotifyEvent, severity: Severity, more: Partial<Condition> = {}): Condition {
   const key = `${event} ${more.package ?? more.node}`;
   return {
     key,
@@ -35,14 +36,14 @@ function problem(event: NotifyEvent, severity: Severity, more: Partial<IncidentI
 }
 
 /** Returns a function that shows the problems to the coordinator for some seconds, and returns what the coordinator sends. */
-function coordinator(): (problems: IncidentInput[], seconds: number, quorum?: boolean) => string[] {
-  const view = new ClusterView(1000);
-  const incidents = new IncidentTracker([], { cluster: 'shop', sender: 'alpha' }, view, () => false);
+function coordinator(): (problems: Condition[], seconds: number, quorum?: boolean) => string[] {
+  const tracker = new ProblemTracker([], 1000, false);
+  const incidents = new Incidents([], { cluster: 'shop', sender: 'alpha' }, tracker, () => false);
   let now = 0;
   return (problems, seconds, quorum = true) =>
     Array.from({ length: seconds }, () => {
-      view.update([], statusWith(quorum), (now += 1000));
-      return incidents.update(problems, statusWith(quorum), now);
+      now += 1000;
+      return incidents.update(tracker.update(problems, [], { ...statusWith(quorum), now }, now), [], () => true);
     })
       .flat()
       .map(({ severity, state, event }) => `${severity} ${state} ${event}`);
@@ -71,6 +72,21 @@ test("a node's own warning during a fault of the cluster is reported only if it 
     'warning raised arbiter-unreachable',
     'warning raised node-slow',
   ]);
+});
+
+test('a node that dies soon after a related warning is reported, unless it returns at once', () => {
+  const lost = problem('node-lost', 'warning', { node: 'beta' });
+  const sees = coordinator();
+  sees([deadNic], 10);
+  expect([...sees([deadNic, lost], 10), ...sees([deadNic], 10)]).toEqual([]);
+  expect(sees([deadNic, lost], 25)).toEqual(['warning raised node-lost']);
+});
+
+test("a node's dead disk is reported although the node has just reported another warning", () => {
+  const own = (event: NotifyEvent): Condition => problem(event, 'warning', { node: 'alpha', isShared: false });
+  const sees = coordinator();
+  expect(sees([own('node-slow')], 10)).toEqual(['warning raised node-slow']);
+  expect(sees([own('node-slow'), own('disk-test-failed')], 65)).toEqual(['warning raised disk-test-failed']);
 });
 
 test('each of two successive outages and recoveries is reported while their incident is open', () => {

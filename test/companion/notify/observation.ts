@@ -1,5 +1,9 @@
 /** Builds the status of a node in a cluster of three from a few observations. */
 import { upgradeStatus } from '../../../src/client/released-status.js';
+import type { JournalLine } from '../../../src/client/document.js';
+import type { NotificationMessage } from '../../../src/companion/notify/message.js';
+import { Notifier } from '../../../src/companion/notify/notifier.js';
+import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 
 export interface Observation {
@@ -30,4 +34,17 @@ export function statusOf(node: string, now: number, since: number, sight: Observ
     membership: coordinator === undefined ? null : { coordinator, quorum: coordinator !== null, voters: [] },
   } as unknown as NodeStatus;
   return upgradeStatus(status);
+}
+
+/** Returns a function that shows a status and events to a notifier, and returns what a command gets. */
+export function singleEventsOf(
+  sender: string,
+  book = emptySingleEventState(),
+): (status: NodeStatus, lines?: JournalLine[]) => NotificationMessage[] {
+  const receivers = [{ name: 'program', kind: 'exec' as const, command: ['/bin/true'] }];
+  const notifier = new Notifier(
+    { book, outboxes: {} },
+    { origin: { cluster: 'shop', sender }, receivers, nodeTimeoutMs: 1000, boot: '' },
+  );
+  return (status, lines = []) => notifier.update(lines, status, status.now, lines.length === 0)['program']!;
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { messageHeadline } from '../../../src/companion/notify/message.js';
 import { mailBody, mailSubject } from '../../../src/companion/notify/transport/mail.js';
-import { plainNetwork } from '../../bench/network.js';
+import { plainNetwork, scenario } from '../../bench/network.js';
 import { ADDRESS, OUTAGES, outageScenario, VIRTUAL_IP, type Outage } from '../../render/diagnosis/outages.js';
 import { Mailbox, subjectsOf } from './mailbox.js';
 import type { TimedMessage } from './simulated-delivery.js';
@@ -150,23 +150,76 @@ test.each<[string, () => ReturnType<typeof pair>, string[], string[]]>([
   expectReadable(messages);
 });
 
-test('patching both nodes as the manual describes sends nothing above info', { timeout: 120_000 }, async () => {
-  const mailbox = await Mailbox.open(pair({ checks: CHECKS }));
-  const patch = (node: string): string[] => [
-    ...[`${node}: node halt ${node}`, 'wait 1', `service-off ${node} web`, 'wait 8'],
-    ...[`stop ${node}`, 'wait 7', `heal stop ${node}`, 'wait 4', `heal service-off ${node} web`, 'wait 3'],
-    ...[`${node}: node run ${node}`, 'wait 1'],
-  ];
-  const messages = await mailbox.after([...patch('beta'), 'quiet', ...patch('alpha'), 'quiet']);
-  const cycle = (node: string, ...moves: string[]): string[] => [
-    `INFO An operator ran baton node halt ${node}`,
-    ...moves,
-    `INFO batond on ${node} is stopped`,
-    `INFO An operator ran baton node run ${node}`,
-    `OK ${node} is online again after N s`,
-  ];
-  expect(subjectsOf(messages)).toEqual([...cycle('beta'), ...cycle('alpha', 'INFO web moved from alpha to beta')]);
-  const all = Object.values(mailbox.notifiers.delivered).flat();
-  expect(new Set(all.map(({ severity }) => severity))).toEqual(new Set(['info']));
-  expectReadable(messages);
+test(
+  'patching both nodes as the manual describes sends four mails, and nothing above info',
+  { timeout: 120_000 },
+  async () => {
+    const mailbox = await Mailbox.open(pair({ checks: CHECKS }));
+    const patch = (node: string): string[] => [
+      ...[`${node}: node halt ${node}`, 'wait 1', `service-off ${node} web`, 'wait 8'],
+      ...[`stop ${node}`, 'wait 7', `heal stop ${node}`, 'wait 4', `heal service-off ${node} web`, 'wait 3'],
+      ...[`${node}: node run ${node}`, 'wait 1'],
+    ];
+    const messages = await mailbox.after([...patch('beta'), 'quiet', ...patch('alpha'), 'quiet']);
+    const cycle = (node: string): string[] =>
+      ['halt', 'run'].map((verb) => `INFO An operator ran baton node ${verb} ${node}`);
+    expect(subjectsOf(messages)).toEqual([...cycle('beta'), ...cycle('alpha')]);
+    const all = Object.values(mailbox.notifiers.delivered).flat();
+    expect(new Set(all.map(({ severity }) => severity))).toEqual(new Set(['info']));
+    expectReadable(messages);
+  },
+);
+
+test('a power cut of both nodes is reported as an outage afterwards', { timeout: 120_000 }, async () => {
+  const mailbox = await Mailbox.open(pair());
+  const cuts = NODES.map((node) => `power-off ${node}`);
+  const messages = await mailbox.after([...cuts, 'wait 60', ...cuts.map((it) => `heal ${it}`), 'wait 20', 'quiet']);
+  expect(subjectsOf(messages)).toEqual(['WARNING web had an outage: alpha restarted unexpectedly']);
 });
+
+/** A link monitor with two hosts on each side of a trunk. The mail server is the ping target, on the side of h1. */
+function racks(variant: string): ReturnType<typeof scenario> {
+  const each = (of: (n: number) => object) => Object.fromEntries([1, 2, 3, 4].map((n) => [`h${n}`, of(n)]));
+  const [hasPrivateNet, hasStandby] = [variant === 'a private network', variant === 'standby interfaces'];
+  const topology = {
+    switches: ['a', 'b', 'back'],
+    trunks: ['a-b'],
+    nodes: each((n) => ({
+      eth0: n < 3 ? 'a' : 'b',
+      ...(hasStandby && { eth1: n < 3 ? 'b' : 'a' }),
+      ...(hasPrivateNet && { hb0: 'back' }),
+    })),
+    clients: { client: { switch: 'a', addresses: ['10.77.0.254/24'] } },
+    routes: each(() => ['default via 10.77.0.254 dev eth0']),
+  };
+  return scenario('racks', topology, {
+    nets: {
+      public: { heartbeat: 'public', targets: ['10.77.0.254'] },
+      ...(hasPrivateNet && { back: { heartbeat: 'private' } }),
+    },
+    nodes: each((n) => ({
+      public: { primary: 'eth0', standby: hasStandby ? ['eth1'] : [], address: `10.77.0.${n}/24` },
+      ...(hasPrivateNet && { back: { primary: 'hb0', address: `10.78.0.${n}/24` } }),
+    })),
+    ...(variant === 'named switches' && { switches: { a: ['h1.eth0', 'h2.eth0'], b: ['h3.eth0', 'h4.eth0'] } }),
+  });
+}
+
+test.each(['unnamed switches', 'named switches', 'a private network', 'standby interfaces'])(
+  'a cut trunk gets at most one mail and one recovery from each side, with %s',
+  { timeout: 240_000 },
+  async (variant) => {
+    const mailbox = await Mailbox.open(racks(variant));
+    const messages = await mailbox.after(['wait 4', 'trunk a-b', 'wait 70', 'heal trunk a-b', 'wait 20', 'quiet']);
+    const story = subjectsOf(messages)
+      .map((subject, i) => `${messages[i]!.at} ${messages[i]!.sender} ${subject}`)
+      .join('\n');
+    const sent = messages.map(({ sender, state }) => `${sender < 'h3' ? 'near' : 'far'} ${state}`);
+    expect(
+      sent.filter((it) => it !== 'far over'),
+      story,
+    ).toEqual(['near raised', 'near over']);
+    expect(sent.length, story).toBeLessThanOrEqual(3);
+    expect(messages[0]!.subject, story).toContain('trunk');
+  },
+);

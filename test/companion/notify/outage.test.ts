@@ -1,20 +1,18 @@
 /** Tests which situations are reported as outages, and the subjects of their mails. */
 import { expect, test } from 'vitest';
-import { currentConditions } from '../../../src/companion/notify/conditions.js';
-import { emptyReporterState, EventReporter } from '../../../src/companion/notify/event-reporter.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
 import type { NodeStatus } from '../../../src/core/status.js';
-import { statusOf } from './observation.js';
+import { singleEventsOf, statusOf } from './observation.js';
 
 /** Returns the messages of alpha for each status, which lasts 20 seconds. */
 function messagesFor(...statuses: NodeStatus[]): NotificationMessage[][] {
-  const reporter = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'alpha' }, 1000);
+  const show = singleEventsOf('alpha');
   let now = 0;
   return statuses.map((status) =>
     Array.from({ length: 20 }, () => {
       const current = { ...status, now: (now += 1000) };
-      return reporter.update(currentConditions(current), current, now);
+      return show(current);
     }).flat(),
   );
 }
@@ -62,6 +60,13 @@ const SERVING = [{ ...PORT, state: 'serving', isDecisive: true }];
 
 test.each([
   ['clients', { code: 'clients' }, { state: 'reachable', code: 'address-only' }, IDLE],
+  ['the clients of an observed port', { code: 'clients' }, { state: 'reachable', code: 'address-only' }, []],
+  [
+    'a derived check',
+    { code: 'probed', probes: [{ kind: 'check' }] },
+    { state: 'reachable', code: 'address-only' },
+    IDLE,
+  ],
   ['pings', { code: 'probed', probes: [{ kind: 'ping' }] }, { state: 'unverified', code: 'never-passed' }, IDLE],
   [
     'a configured check',

@@ -1,14 +1,14 @@
 /** Runs a notifier on each node of a simulated cluster, with the same input as in the companion process. */
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { emptyReporterState } from '../../../src/companion/notify/event-reporter.js';
+import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
-import { Notifier } from '../../../src/companion/notify/notifier.js';
+import { Notifier, type MessagesByReceiver } from '../../../src/companion/notify/notifier.js';
+import { SLOW_DELIVERY_MS } from '../../../src/companion/notify/dispatcher.js';
 import { emptyOutbox } from '../../../src/companion/notify/outbox.js';
 import type { Receiver } from '../../../src/companion/notify/receiver.js';
 import type { NotifyState } from '../../../src/companion/notify/store.js';
 import type { NodeStatus } from '../../../src/core/status.js';
-import { networksDown } from '../../../src/render/alarm/service-state.js';
 import { openScenarioBackend } from '../../../src/simulation/labs.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
@@ -22,8 +22,8 @@ const RECEIVERS: Receiver[] = [
   { name: 'pager', kind: 'webhook', url: 'https://pager.example.com/', format: 'pagerduty', routingKey: 'key' },
 ];
 
-/** `at` is the time of delivery in scenario time. */
-export type TimedMessage = NotificationMessage & { at: number };
+/** `at` is the time of delivery. Both times are in scenario time. */
+export type TimedMessage = NotificationMessage & { at: number; queuedAt: number };
 export type Deliveries = Record<'person' | 'program' | 'pager', TimedMessage[]>;
 export type NotifierClass = new (...args: ConstructorParameters<typeof Notifier>) => Pick<Notifier, 'update'>;
 
@@ -35,12 +35,18 @@ interface Companion {
   version: NotifierClass;
   notifier: Pick<Notifier, 'update'> | null;
   status: NodeStatus | null;
+  /** The last time at which no message was queued, and whether batond has the alarm `notify`. */
+  deliveredAt: number;
+  isFailing: boolean;
 }
 
-/** Polls the notifiers whenever the lab runs. Mail needs the node's public network, and the other receivers are local. */
+/** Polls the notifiers whenever the lab runs. The remote receivers are on the host `client`. */
 export class SimulatedNotifiers {
   readonly delivered: Deliveries = { person: [], program: [], pager: [] };
   isMailServerUp = true;
+  remote: readonly string[] = ['person'];
+  /** The nodes whose connections the remote receivers refuse. */
+  readonly refused = new Set<string>();
   readonly #lab: SimulatorLab;
   readonly #companions: Companion[];
   #epoch = EPOCH;
@@ -48,8 +54,22 @@ export class SimulatedNotifiers {
   constructor(lab: SimulatorLab, nodes: readonly string[], version: NotifierClass = Notifier) {
     this.#lab = lab;
     this.#companions = nodes.map((node) => {
-      const state = { cursor: null, book: emptyReporterState(), outboxes: { person: emptyOutbox() } };
-      return { node, linesRead: 0, boots: 0, state, version, notifier: null, status: null };
+      const state = {
+        cursor: null,
+        book: emptySingleEventState(),
+        outboxes: Object.fromEntries(RECEIVERS.map(({ name }) => [name, emptyOutbox()])),
+      };
+      return {
+        node,
+        linesRead: 0,
+        boots: 0,
+        state,
+        version,
+        notifier: null,
+        status: null,
+        deliveredAt: 0,
+        isFailing: false,
+      };
     });
     const [runUntil, injectFault] = [lab.runUntil.bind(lab), lab.injectFault.bind(lab)];
     lab.injectFault = (fault) => {
@@ -78,6 +98,13 @@ export class SimulatedNotifiers {
     Object.assign(this.#companionOf(node), { version, notifier: null });
   }
 
+  /** Returns whether a packet gets from the remote receivers to the node and back. */
+  canReach(node: string): boolean {
+    const { clients, daemons } = this.#lab.network;
+    const address = `10.77.0.${[...daemons.keys()].indexOf(node) + 1}`;
+    return !this.refused.has(node) && clients.get('client')?.reaches(address) === true;
+  }
+
   #companionOf(node: string): Companion {
     return this.#companions.find((it) => it.node === node)!;
   }
@@ -94,6 +121,7 @@ export class SimulatedNotifiers {
       const lines = journal.filter((it) => it.node === node).slice(companion.linesRead);
       companion.linesRead += lines.length;
       if (companion.notifier === null || lines.some(({ event }) => event === 'node-started')) {
+        Object.assign(companion, { deliveredAt: at, isFailing: false });
         companion.state = JSON.parse(JSON.stringify(companion.state)) as NotifyState;
         companion.notifier = new companion.version(companion.state, {
           origin: { cluster: 'shop', sender: node },
@@ -104,14 +132,30 @@ export class SimulatedNotifiers {
       }
       const timed = lines.map((line) => ({ ...line, time: new Date(this.#epoch + line.at).toISOString() }));
       const messages = companion.notifier.update(timed, status, this.#epoch + at, fresh !== null);
-      const outbox = companion.state.outboxes['person']!;
-      const queued = [...(outbox.sending ? [outbox.sending] : []), ...outbox.waiting, ...messages['person']!];
-      const canMail = this.isMailServerUp && !networksDown(status).includes('public');
-      messages['person'] = canMail ? queued.splice(0) : [];
-      Object.assign(outbox, { sending: queued.shift() ?? null, waiting: queued });
-      for (const [name, received] of Object.entries(this.delivered))
-        received.push(...messages[name]!.map((it) => ({ ...it, at })));
+      this.#deliver(companion, messages, at);
     }
+  }
+
+  #deliver(companion: Companion, messages: MessagesByReceiver, at: number): void {
+    const { node, state } = companion;
+    for (const [name, received] of Object.entries(this.delivered)) {
+      const outbox = state.outboxes[name]!;
+      const queued = [
+        ...(outbox.sending ? [outbox.sending] : []),
+        ...outbox.waiting,
+        ...messages[name]!.map((it) => ({ ...it, queuedAt: at })),
+      ] as TimedMessage[];
+      const isUp = name !== 'person' || this.isMailServerUp;
+      if (queued.length > 0 && isUp && (!this.remote.includes(name) || this.canReach(node)))
+        received.push(...queued.splice(0).map((it) => ({ ...it, at })));
+      Object.assign(outbox, { sending: queued.shift() ?? null, waiting: queued });
+    }
+    if (Object.values(state.outboxes).every(({ sending }) => sending === null)) companion.deliveredAt = at;
+    const isFailing = at - companion.deliveredAt >= SLOW_DELIVERY_MS;
+    const daemon = this.#lab.network.daemons.get(node)!;
+    if (isFailing === companion.isFailing || !daemon.awake) return;
+    companion.isFailing = isFailing;
+    daemon.handleMainThreadInput({ kind: 'delivery-changed', isFailing });
   }
 }
 

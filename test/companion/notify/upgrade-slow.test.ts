@@ -38,6 +38,9 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, { timeout: 240_00
     ['0.3.0', 'current', NODES],
     ['0.4.0', 'current', NODES],
     ['0.4.0', 'current', ['beta']],
+    ['0.5.0', 'current', NODES],
+    ['0.5.0', 'current', ['alpha']],
+    ['current', '0.5.0', NODES],
     ['current', '0.4.0', NODES],
   ] as const)('from %s to %s on %j neither repeats nor loses a notification', async (from, to, nodes) => {
     const mailbox = await openCluster(await notifierOf(from));
@@ -54,7 +57,7 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, { timeout: 240_00
     expectPaired(delivered.pager, ({ alert }) => alert);
   });
 
-  test('programs get the events, IDs and alert keys that 0.4.0 sent', async () => {
+  test('programs get the events, IDs and alert keys that 0.5.0 sent', async () => {
     const run = async (version: Release | 'current'): Promise<string[]> => {
       const mailbox = await openCluster(await notifierOf(version));
       await mailbox.after([...FAULTS, 'wait 6', ...FAULTS.map((fault) => `heal ${fault}`), 'wait 7']);
@@ -63,7 +66,7 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, { timeout: 240_00
         .map((it) => [it.sender, it.event, it.state, it.severity, it.node, it.package, it.id, it.alert].join(' '))
         .sort();
     };
-    const released = await run('0.4.0');
+    const released = await run('0.5.0');
     expect(released.length).toBeGreaterThan(8);
     expect(await run('current')).toEqual(released);
   });

@@ -33,7 +33,7 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
           if (ms === Infinity) continue;
           lab.network.sim.clock.after(ms, () => {
             record('ready');
-            daemon(node).handleListenersInput({ kind: 'listeners-ready', warning: news.warning, lateMs: null });
+            daemon(node).handleMainThreadInput({ kind: 'listeners-ready', warning: news.warning, lateMs: null });
           });
         }
       }
@@ -54,7 +54,7 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
     coordinator: async () => (await lab.status('gamma'))!.membership!.coordinator!,
     listen: async (node: string, name: Name, ms: number, withinMs = 30_000) => {
       takesMs.set(`${node} ${name}`, ms);
-      daemon(node).handleListenersInput({ kind: 'listeners-changed', packages: { [name]: withinMs } });
+      daemon(node).handleMainThreadInput({ kind: 'listeners-changed', packages: { [name]: withinMs } });
       await pass(10);
     },
   };
@@ -231,7 +231,7 @@ test('a dry run, a refused command and a disconnected subscriber cause no advanc
   await listen('gamma', 'web', Infinity);
   expect((await lab.runCommand('beta', ['package', 'move', 'web', '--dry-run'])).code).toBe(0);
   expect((await lab.runCommand('beta', ['package', 'move', 'web', '--to', 'gamma'])).code).toBe(1);
-  lab.network.daemons.get('gamma')!.handleListenersInput({ kind: 'listeners-changed', packages: {} });
+  lab.network.daemons.get('gamma')!.handleMainThreadInput({ kind: 'listeners-changed', packages: {} });
   await pass(4000);
   expect((await lab.runCommand('beta', ['package', 'move', 'web'])).code).toBe(0);
   expect(told).toEqual([]);

@@ -14,8 +14,8 @@ it('health flags are encoded to the expected bytes and decoded back', () => {
   fc.assert(fc.property(healthFlags, (each) => void expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each)));
 });
 
-it('unknown health flags and extra bytes from a later version are ignored', () => {
-  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 0, 0, 7) };
+it('unknown readiness tests and extra bytes from a later version are ignored', () => {
+  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x02, 0x80, 0, 7) };
   expect(decodeHealthFlags([said])).toEqual({ cannotStore: false, losesLease: true });
   expect(decodeHealthFlags([{ ...said, bytes: new Uint8Array() }])).toBe(NO_HEALTH_FLAGS);
 });
@@ -31,6 +31,7 @@ it('missing routes follow the stranded networks, where earlier versions ignore t
     flags,
     { ...flags, strandedNets: [3] },
     { ...flags, newcomerForS: 7 },
+    { ...flags, cannotNotify: true as const },
     { ...flags, isolation: 3 },
     { ...NO_HEALTH_FLAGS, isolation: 1 },
   ])

@@ -80,6 +80,7 @@ export const DAEMON_ALARMS = {
   companion: {
     title: 'Companion process failed',
     news: ['The companion process on {node} failed', 'The companion process on {node} is running again'],
+    isOneProblem: true,
     meaning:
       'The companion process has exited. It runs the web console, metrics, notifications, scheduled drills and file replication. batond restarts it after 2 s, and the alarm ends when it has run for 10 s.',
     effect: 'Clients and failover are not affected, but notifications from this node may be delayed.',
@@ -102,6 +103,7 @@ export const DAEMON_ALARMS = {
     title: 'Notifications not delivered',
     news: ['{node} cannot deliver notifications', '{node} can deliver notifications again'],
     per: [],
+    isOneProblem: true,
     meaning: 'A receiver of notifications has failed three times in a row, or has rejected a message.',
     effect: 'Clients are not affected, but you may not be notified of other problems.',
     action: 'Check the receiver and its settings, then run `baton notify test`.',
@@ -111,6 +113,7 @@ export const DAEMON_ALARMS = {
   drill: {
     title: 'Scheduled drills not running',
     news: ['Scheduled drills on {node} are not running', 'Scheduled drills on {node} are running again'],
+    isSingleOnly: true,
     meaning: 'The scheduler of failover drills has run into an error.',
     effect: 'Clients are not affected, but failover is not being tested.',
     action: 'Fix the cause that the alarm names. `baton events` shows the results of earlier drills.',
@@ -120,6 +123,7 @@ export const DAEMON_ALARMS = {
   copy: {
     title: 'File replication failed',
     news: ['File replication failed on {node}', 'File replication on {node} no longer fails'],
+    isSingleOnly: true,
     meaning: 'A replication job failed, was refused, or found that the files differ between nodes.',
     effect: 'Clients are not affected now, but a standby node may serve outdated files after a failover.',
     action: 'Run `baton copy status` for details. When you have fixed the cause, repeat the job with `baton copy run`.',

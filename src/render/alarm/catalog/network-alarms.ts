@@ -97,6 +97,7 @@ export const NETWORK_ALARMS = {
     news: ['Networks are miscabled', 'The cabling error has ended'],
     scope: 'several',
     per: [],
+    isOneProblem: true,
     meaning:
       'Poll frames from one network arrive on an interface of another network. Cables are swapped, a port is in the wrong VLAN, or two networks are connected.',
     effect:

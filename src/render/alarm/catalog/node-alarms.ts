@@ -10,6 +10,7 @@ export const NODE_ALARMS = {
     scope: 'cluster',
     family: 'node',
     per: ['node'],
+    causeRank: 2,
     meaning:
       'No heartbeat has arrived from another node for `nodeTimeout`, on any path. The node is powered off, hangs or is cut off from the network, or its batond has died.',
     effect:
@@ -39,6 +40,7 @@ export const NODE_ALARMS = {
     news: ['Two machines run as the same node', 'Each node name is used only once again'],
     scope: 'several',
     per: [],
+    isOneProblem: true,
     meaning:
       'Two machines send heartbeats under the same node name, usually because a virtual machine was cloned. The one that started later gets no lease.',
     effect: "Traffic for the node's own addresses may reach either machine.",
@@ -83,6 +85,7 @@ export const NODE_ALARMS = {
     news: ['Heartbeats use the public network', 'Heartbeats are no longer rerouted'],
     scope: 'several',
     per: [],
+    isOneProblem: true,
     meaning:
       'All private heartbeat paths to another node are down, so the heartbeats go over the public network instead.',
     effect: 'Clients are not affected, but a failure of the public network would now also separate the nodes.',
@@ -94,6 +97,7 @@ export const NODE_ALARMS = {
   'heartbeats-blocked': {
     title: 'Heartbeats blocked',
     news: ['Heartbeats from {peer} to {node} are blocked', 'Heartbeats from {peer} are no longer blocked'],
+    isOneProblem: true,
     meaning: 'Poll frames from another node arrive, so that node is running, but its UDP heartbeats do not arrive.',
     effect:
       'The nodes cannot form a cluster with each other. Packages are down if that leaves the cluster without a quorum.',

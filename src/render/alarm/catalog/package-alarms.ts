@@ -18,6 +18,7 @@ export const PACKAGE_ALARMS = {
     news: ['{package} is down', '{package} is up again'],
     scope: 'cluster',
     family: 'package',
+    isSingleOnly: true,
     meaning:
       'A package that should be running has not run on any node for more than twice `nodeTimeout`. The alarm text says why it cannot start.',
     effect: 'Clients cannot reach the package.',
@@ -32,10 +33,11 @@ export const PACKAGE_ALARMS = {
     title: 'Health check fails, and failover is not possible',
     news: ['{package} fails its check and cannot fail over', '{package} is no longer stuck with a failing check'],
     scope: 'cluster',
+    isSingleOnly: true,
     meaning:
       'A health check of the package fails on the active node, and no other node can take over. Usually the check fails on the other nodes too.',
     effect:
-      'The service is down. The virtual IPs stay on the active node, unless the failing check is marked `required`.',
+      'The service is down, unless the check itself is wrong. The virtual IPs stay on the active node, unless the failing check is marked `required`.',
     action:
       "Repair the service on any of the package's nodes, or correct the check. To see the result on each node, run `baton why PACKAGE`.",
     page: 'docs/configuring/health-checks.md',
@@ -47,6 +49,7 @@ export const PACKAGE_ALARMS = {
     title: 'Network down, and failover is not possible',
     news: ['{package} lost a network and cannot fail over', '{package} is no longer stuck without a network'],
     scope: 'cluster',
+    isSingleOnly: true,
     meaning:
       'The active node has no working interface on a network that the package needs, and no other node can take over.',
     effect: 'Clients on that network cannot reach the package.',
@@ -117,6 +120,7 @@ export const PACKAGE_ALARMS = {
   'program-failed': {
     title: 'Program failed',
     news: ['A program of {package} failed on {node}', '{package} may run on {node} again'],
+    causeRank: 5,
     meaning:
       'A program of the package did not start, or kept failing, on this node, so the package is banned from the node for a while. The alarm is also raised if a stop command could not be run at all.',
     effect:
@@ -271,8 +275,11 @@ function describeStray({ package: name, programName, active }: StrayProgram, { c
   return `${programName} of the exclusive package ${packageLabelByName(cluster, name)} is active on ${self.name}, but baton did not start it. ${impact} until this instance is gone`;
 }
 
-function placementText({ package: name, staysOn, reasons }: PlacementFacts, { cluster }: AlarmPlace): AlarmWords {
-  const situation = staysOn === undefined ? 'is down' : `stays on ${staysOn}`;
+function placementText(
+  { package: name, staysOn, reasons, doubt }: PlacementFacts,
+  { cluster }: AlarmPlace,
+): AlarmWords {
+  const situation = staysOn === undefined ? `${doubt ? 'may be' : 'is'} down` : `stays on ${staysOn}`;
   return withReasons(`${packageLabelByName(cluster, name)} ${situation}`, reasons);
 }
 

@@ -9,6 +9,8 @@ export const QUORUM_ALARMS = {
     title: 'No quorum',
     news: ['{node} has no quorum', '{node} has a quorum again'],
     scope: 'several',
+    isOneProblem: true,
+    causeRank: 1,
     meaning:
       'This node is not in contact with a coordinator, the node that a majority of the cluster elects to assign packages. The alarm text says what the node is waiting for.',
     effect:
@@ -52,6 +54,8 @@ export const QUORUM_ALARMS = {
     title: 'Arbiter unreachable',
     news: ['{node} cannot reach the arbiter', '{node} can reach the arbiter again'],
     scope: 'several',
+    isOneProblem: true,
+    selfReportMs: 600_000,
     meaning:
       'The tie-breaker, etcd server or shared disk that acts as the arbiter does not answer, or cannot be written.',
     effect:
@@ -69,6 +73,8 @@ export const QUORUM_ALARMS = {
     title: 'Arbiter belongs to another cluster',
     news: ['The arbiter is not set up for this cluster', 'The arbiter is set up for this cluster'],
     scope: 'several',
+    isOneProblem: true,
+    selfReportMs: 600_000,
     meaning:
       'The arbiter holds the data of another cluster or of an earlier cluster with the same name, was set up with another cluster key, or is a disk that is not initialized. baton does not write to it.',
     effect: "A new cluster cannot form. A running cluster continues without the arbiter's vote.",
@@ -90,6 +96,8 @@ export const QUORUM_ALARMS = {
     title: 'Arbiter lost its data',
     news: ['The arbiter has lost its data', 'The arbiter has its data again'],
     scope: 'several',
+    isOneProblem: true,
+    selfReportMs: 600_000,
     meaning:
       "The arbiter answers, but no longer has this cluster's data. It cannot vote until the coordinator has added it again.",
     effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
@@ -103,6 +111,8 @@ export const QUORUM_ALARMS = {
     title: 'Arbiter restored from a backup',
     news: ['The arbiter returns outdated data', 'The arbiter no longer returns outdated data'],
     scope: 'several',
+    isOneProblem: true,
+    selfReportMs: 600_000,
     meaning:
       'The tie-breaker or etcd arbiter returns older data than it did before. It could vote twice in the same election, so baton does not count its vote.',
     effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
@@ -158,6 +168,7 @@ export const QUORUM_ALARMS = {
     title: 'Fencing failed',
     news: ['{peer} could not be fenced', 'Fencing of {peer} no longer fails'],
     scope: 'several',
+    isOneProblem: true,
     meaning:
       'No fence agent succeeded in fencing an offline node. baton keeps retrying, at intervals that grow to one minute.',
     effect: "Packages that require fencing stay down. Other packages fail over when the node's lease expires.",
@@ -171,6 +182,7 @@ export const QUORUM_ALARMS = {
     title: 'Unfencing failed',
     news: ['{peer} could not be unfenced', 'Unfencing of {peer} no longer fails'],
     scope: 'several',
+    isOneProblem: true,
     meaning: 'A fence agent failed to restore the network or storage access of a node that was fenced.',
     effect: 'Clients are not affected, but the node may be unable to run packages.',
     action: 'Check the fence device, then run `baton node unfence NODE`.',

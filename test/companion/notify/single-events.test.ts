@@ -1,20 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import type { JournalLine } from '../../../src/client/document.js';
-import { currentConditions } from '../../../src/companion/notify/conditions.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { isSubscribedTo } from '../../../src/companion/notify/outbox.js';
-import { emptyReporterState, EventReporter, type ReporterState } from '../../../src/companion/notify/event-reporter.js';
-import { statusOf, type Observation } from './observation.js';
+import { emptySingleEventState, type SingleEventState } from '../../../src/companion/notify/single-events.js';
+import { singleEventsOf, statusOf, type Observation } from './observation.js';
 
 /** Creates a node that saw no problem during its first second, unless `book` already records one. */
-function nodeCalled(node: string, book: ReporterState = emptyReporterState()) {
-  const reporter = new EventReporter(book, { cluster: 'shop', sender: node }, 1000);
+function nodeCalled(node: string, book: SingleEventState = emptySingleEventState()) {
+  const show = singleEventsOf(node, book);
   let now = 0;
   const sees = (sight: Observation, forMs: number): NotificationMessage[] => {
     const [since, sent] = [now, [] as NotificationMessage[]];
     for (; now < since + forMs; now += 250) {
       const status = statusOf(node, now, since, sight);
-      sent.push(...reporter.update(currentConditions(status), status, now));
+      sent.push(...show(status));
     }
     return sent;
   };
@@ -25,10 +24,10 @@ function nodeCalled(node: string, book: ReporterState = emptyReporterState()) {
     more: Partial<JournalLine> = {},
   ): NotificationMessage[] => {
     const line = { at: now, time: new Date(now).toISOString(), node, event, cause, evidence: { text }, ...more };
-    return reporter.read(line, statusOf(node, now, 0, {}));
+    return show(statusOf(node, now, 0, {}), [line]);
   };
   sees({ coordinator: 'alpha' }, Object.keys(book.troubles).length > 0 ? 0 : 1000);
-  return { sees, reads, stored: () => JSON.parse(JSON.stringify(book)) as ReporterState };
+  return { sees, reads, stored: () => JSON.parse(JSON.stringify(book)) as SingleEventState };
 }
 
 const words = (sent: NotificationMessage[]): string[] =>
@@ -96,14 +95,14 @@ describe('problems that several nodes observe', () => {
 });
 
 test('an alarm that was reported as a warning is reported again when clients become affected', () => {
-  const reporter = new EventReporter(emptyReporterState(), { cluster: 'shop', sender: 'beta' }, 1000);
+  const show = singleEventsOf('beta');
   const alarms: Observation['alarms'] = [['gate-refused', 'nftables refused the rules']];
   const sent = Array.from({ length: 30 }, (_, second) => {
     const status = statusOf('beta', second * 1000, 0, { coordinator: 'alpha', alarms: second < 20 ? alarms : [] });
     const packages = status.packages.map((pkg) => ({ ...pkg, addresses: ['10.0.0.100'] }));
     const gate = second >= 10 && second < 20 ? 'closed' : 'open';
     const gated = { ...status, packages, gate } as const;
-    return reporter.update(currentConditions(gated), gated, second * 1000);
+    return show(gated);
   }).flat();
   expect(sent.map(({ severity, state }) => `${severity} ${state}`)).toEqual([
     ...['warning raised', 'critical raised'],
