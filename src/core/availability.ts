@@ -3,6 +3,7 @@
  * only map this record to their own values. The facts come from the state machine, or from a status of any version.
  */
 import type { AlarmName } from './cause.js';
+import { isHostPort } from './host-ports.js';
 import { causeTraits } from './placement-causes.js';
 import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from './status.js';
 import type { Doubt, SilenceDoubt } from './status-details.js';
@@ -142,7 +143,7 @@ export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
       cause: 'check',
       node,
       check,
-      isAnswering: facts.ports?.some((it) => it.state === 'serving' && it.answered > 0) === true,
+      isAnswering: facts.ports?.some((it) => it.state === 'serving' && it.answered > 0 && !isHostPort(it)) === true,
     };
   if (local?.isGateBlocked || local?.cannotAnswer)
     return { cause: 'address', node, isGateBlocked: local.isGateBlocked };

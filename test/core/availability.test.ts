@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { findServiceFault } from '../../src/core/availability.js';
 import type { NodeStatus, PackageStatus } from '../../src/core/status.js';
 import { isOutageOver, serviceStates } from '../../src/render/alarm/service-state.js';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
@@ -42,4 +43,14 @@ test.each([
 test('clients are said to be cut off by a failed check only if none is answered', () => {
   expect(diagnose(statusWith(FAILING))[0]!.effect).toContain('cannot reach');
   expect(JSON.stringify(diagnose(statusWith(ANSWERING)))).not.toMatch(/cannot reach|DOWN/);
+});
+
+test.each([
+  [443, true],
+  [22, false],
+  [9100, false],
+])('answers on port %d cast doubt on a failed check: %s', (port, isAnswering) => {
+  const ports = [{ port, origin: 'observed', state: 'serving', answered: 5 }];
+  const facts = { node: 'alpha', netsDown: [], checks: { alpha: { passes: false } }, ports, hasAlarm: () => false };
+  expect(findServiceFault(facts as never)).toMatchObject({ cause: 'check', isAnswering });
 });

@@ -1,30 +1,13 @@
 /** Decides whether an address still answers the clients of its service while one of its ports fails. */
 import { WINDOW_MS } from './client-counts.js';
+import { isHostPort } from '../host-ports.js';
 import type { Ms } from '../input.js';
 import type { ProbedPackage } from './plan.js';
 import { isDecisive, type PortState } from './port-state.js';
 
-/** The usual ports of remote administration and monitoring, which answer on every address of a host. */
-const HOST_PORTS: ReadonlySet<number> = new Set(
-  Object.values({
-    ssh: [22, 2222],
-    snmp: [161],
-    monit: [2812],
-    munin: [4949],
-    icingaAndNrpe: [5665, 5666],
-    checkmk: [6556],
-    batonConsole: [7780],
-    haproxyStatistics: [1936, 8404, 8405],
-    cockpit: [9090],
-    prometheusExporters: [9100, 9101, 9104, 9113, 9115, 9117, 9119, 9121, 9127, 9153, 9167, 9187, 9256, 9273, 9617],
-    zabbix: [10_050],
-    netdata: [19_999],
-  }).flat(),
-);
-
 /** Leaves out the host's own ports, unless the package names them or has no others. */
 export function withoutHostPorts(ports: readonly PortState[]): readonly PortState[] {
-  const others = ports.filter(({ origin, port }) => origin !== 'observed' || !HOST_PORTS.has(port));
+  const others = ports.filter((port) => !isHostPort(port));
   return others.length > 0 ? others : ports;
 }
 
