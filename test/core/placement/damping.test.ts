@@ -106,7 +106,8 @@ describe('failover damping', () => {
     const setup = { ...failedOn('alpha'), ...after(2500) };
     const context = {
       env: { cluster: makeSnapshot(setup), self: { name: 'alpha' }, jobs: {}, wording: ENGLISH },
-      state: { alarms: {} },
+      state: { alarms: {}, seen: {} },
+      membership: { peers: {} },
       now: NOW,
       out: [],
     } as unknown as PlacementStageContext;

@@ -81,7 +81,13 @@ describe('placement by priority', () => {
   test('the wait before the first placement raises no alarm, because keepalived may be serving the addresses', () => {
     const waiting = { ...setup([1, null, 0]), young: /unknown/ };
     const env = { cluster: { packages: [] }, self: { name: 'alpha' }, jobs: {}, wording: ENGLISH };
-    const context = { env, state: { alarms: {} }, now: 0, out: [] } as unknown as PlacementStageContext;
+    const context = {
+      env,
+      state: { alarms: {}, seen: {} },
+      membership: { peers: {} },
+      now: 0,
+      out: [],
+    } as unknown as PlacementStageContext;
     updatePackageAlarms(context, makeSnapshot(waiting), decidePlacementFor(waiting));
     expect(context.state.alarms).toEqual({});
     const overdue = setup([1, null, 0]);
