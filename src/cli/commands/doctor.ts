@@ -11,6 +11,7 @@ import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
 import { GENEROUS_TIMEOUT } from '../doctor/node-timeout.js';
 import { diagnoseNodeVersion } from '../doctor/node-version.js';
+import { diagnoseSwap } from '../doctor/swap.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
@@ -48,6 +49,7 @@ export default class Doctor extends BatonCommand {
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     found.push(...diagnoseNodeVersion());
+    if (daemon !== null) found.push(...diagnoseSwap(daemon.pid));
     const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
     if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
     else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {
