@@ -7,7 +7,7 @@ export interface VmFixture {
   /** Boots another machine, which is shut down when the case ends. */
   boot(
     name: string,
-    options?: Pick<VirtualMachineOptions, 'cards' | 'namespace' | 'memoryMb'>,
+    options?: Partial<Pick<VirtualMachineOptions, 'cards' | 'namespace' | 'memoryMb' | 'image' | 'disks'>>,
   ): Promise<VirtualMachine>;
   /** A folder on this host for the case's files. It is temporary. */
   folder: string;

@@ -4,6 +4,7 @@ import type { RecipeCase, VmCase } from './case.js';
 import { DRBD_CASE } from './drbd-case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
+import { HOST_POLICY_CASE } from './host-policy-case.js';
 import { LAG_CASES } from './lag-case.js';
 import { NFS_CASES } from './recipe/nfs-cases.js';
 import { POSTGRESQL_CASE } from './recipe/postgresql-case.js';
@@ -36,6 +37,7 @@ export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   WATCHDOG_CASE,
   FREEZE_CASE,
   ...GATE_CASES,
+  HOST_POLICY_CASE,
   DRBD_CASE,
   ...NFS_CASES,
   POSTGRESQL_CASE,

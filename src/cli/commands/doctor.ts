@@ -3,6 +3,7 @@ import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/
 import type { DaemonStatus } from '../../client/document.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
+import { checkAuditLog } from '../../host/audit-log.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { BatonCommand, EXIT } from '../command.js';
@@ -48,7 +49,7 @@ export default class Doctor extends BatonCommand {
     );
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
-    found.push(...diagnoseNodeVersion());
+    found.push(...diagnoseNodeVersion(), ...(await checkAuditLog(cluster)));
     if (daemon !== null) found.push(...diagnoseSwap(daemon.pid));
     const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
     if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
