@@ -31,25 +31,23 @@ print_first_steps
 write_code_cache "$home/current"
 
 %preun
+#REMOVAL#
+
 # The argument is the number of versions that remain installed. During an upgrade, batond keeps running.
 if [ "$1" -eq 0 ]; then
   if [ -d /run/systemd/system ]; then systemctl stop batond.service baton-gate.service baton-tie-breaker.service || true; fi
   systemctl --no-reload --quiet disable batond.service baton-gate.service baton-tie-breaker.service || true
+  free_virtual_ips
   rm -rf #HOME#/current #HOME#/next #HOME#/copy-* /usr/lib/baton
 fi
 
 %postun
 if [ "$1" -eq 0 ]; then
   if [ -d /run/systemd/system ]; then systemctl --system daemon-reload || true; fi
-  # This table is left only if batond was killed during a move. Without a lease, it forwards nothing.
-  nft delete table netdev baton 2>/dev/null || true
   if [ -d /etc/baton ]; then
     echo "baton: The configuration, the cluster key and the state were kept. To remove them, run: rm -rf /etc/baton /var/lib/baton /run/baton"
   fi
   if [ -d /var/lib/private/baton-tie-breaker ]; then
     echo "baton: The tie-breaker's record was kept. To remove it, run: rm -rf /var/lib/baton-tie-breaker /var/lib/private/baton-tie-breaker"
-  fi
-  if nft list table inet baton >/dev/null 2>&1; then
-    echo "baton: baton's nftables rules still block the virtual IPs until the next boot. To remove the rules now, run: nft delete table inet baton; nft delete table arp baton"
   fi
 fi

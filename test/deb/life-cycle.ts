@@ -119,7 +119,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     const before = files();
     const { sent, lost } = await site.pingDuring(ADDRESS, async () => {
       const pid = show(beta, 'MainPID');
-      beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`);
+      assert.doesNotMatch(beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`), /nftables/);
       assert.notEqual(show(beta, 'MainPID'), pid);
       await waitUntilHealthy(beta);
       alpha.run(`dpkg --unpack ${debPathPattern(DEB_VERSIONS.next)}`);
@@ -152,6 +152,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
   async 'removing baton moves the service to the other node, and a reinstalled node rejoins'({ alpha, beta }) {
     beta.run('apt-get remove -y baton; test -d /var/lib/baton; test ! -e /usr/lib/baton');
     assert.equal(show(beta, 'ActiveState'), 'inactive');
+    assert.doesNotMatch(beta.run('nft list tables'), /baton/);
     await waitUpToAMinute('alpha serves', () => serves(alpha));
     beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`);
     await waitUntilHealthy(beta);
@@ -161,12 +162,12 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     for (const on of [beta, alpha]) {
       // A batond that was killed during a move leaves this table behind.
       on.run('systemctl stop batond; nft add table netdev baton');
-      assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton were kept[^]*nft delete table/);
+      assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton were kept/);
       assert.equal(
         on.run('find /etc /run /usr /var/lib -name "*baton*" -prune -not -path "/run/systemd/*"'),
         '/etc/baton',
       );
-      assert(!on.try('nft list table netdev baton').ok, 'the netdev table is still there');
+      assert.doesNotMatch(on.run('nft list tables'), /baton/);
       await waitUpToAMinute('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
     }
   },

@@ -40,6 +40,7 @@ export const RPM_STEPS: Record<string, DebTestStep> = {
 
   async 'erasing the RPM moves the service to the other node, and keeps the configuration'({ alpha, beta }) {
     assert.match(alpha.run('rpm --erase baton'), /were kept/);
+    assert.doesNotMatch(alpha.run('nft list tables'), /baton/);
     await waitUpToAMinute('beta serves', () => serves(beta));
     assert.equal(alpha.run('find /etc /usr -name "*baton*" -prune'), '/etc/baton');
   },

@@ -22,6 +22,11 @@ export default class Daemon extends BatonCommand {
       default: false,
       exclusive: ['shadow'],
     }),
+    'clean-up': Flags.boolean({
+      description:
+        'Delete the virtual IPs and the gate that a stopped batond has left, then exit. Used when baton is removed',
+      exclusive: ['shadow', 'gate-only'],
+    }),
   };
 
   async run(): Promise<void> {
@@ -30,6 +35,11 @@ export default class Daemon extends BatonCommand {
       const { createClosedGate: makeGate } = await import('../../daemon/startup/gate-only.js');
       this.log(await makeGate(flags.config, flags.node, flags['state-dir']));
       return;
+    }
+    if (flags['clean-up']) {
+      const { cleanUpHost } = await import('../setup/removal.js');
+      const paths = { config: flags.config, runDir: flags['run-dir'], stateDir: flags['state-dir'] };
+      return cleanUpHost(paths, (line) => this.log(line));
     }
     // Import the daemon lazily, so that the other commands start without loading it.
     const { runDaemon } = await import('../../daemon/batond.js');

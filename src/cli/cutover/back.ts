@@ -27,7 +27,7 @@ import {
 import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } from './keepalived.js';
 import { handBackLock } from './locks.js';
 import { startKeepalivedQuietly } from './quiet-start.js';
-import { run, succeeds, waitUntilClear, writeDropIn } from './system.js';
+import { deleteAddress, run, succeeds, waitUntilClear, writeDropIn } from './system.js';
 
 /** The time that keepalived gets to start and run its scripts, in addition to its own wait for a master. */
 const START_WAIT_MS = 26_000;
@@ -70,10 +70,7 @@ export async function giveAddressesToKeepalived(
     const before = places(host);
     try {
       // keepalived would take an address that is already there for its own, and leave its lifetime in place.
-      for (const { nic, address } of before) {
-        if (address.family === 4) await succeeds('sysctl', '-w', `net/ipv4/conf/${nic}/promote_secondaries=1`);
-        await succeeds('ip', 'address', 'del', formatHostAddress(address), 'dev', nic);
-      }
+      for (const { nic, address } of before) await deleteAddress(nic, address);
       for (const { nic } of macvlans) await run('ip', 'link', 'delete', nic);
       const obstacle = async (): Promise<string | null> => {
         const added = places(await listHostNics()).map(({ address }) => address.address);

@@ -4,7 +4,9 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toolOutput } from '../../../drivers/host-tool.js';
 import { replaceFile } from '../../config/replace-file.js';
+import type { HostAddress } from '../../host/host.js';
 import { sharesNetworkNamespace } from '../../host/keepalived-processes.js';
+import { formatHostAddress } from '../../host/network/address-removal.js';
 import { CommandFailure } from '../command.js';
 
 const POLL_MS = 50;
@@ -19,6 +21,13 @@ export const succeeds = (program: string, ...args: string[]): Promise<boolean> =
     () => true,
     () => false,
   );
+
+/** Deletes an address without its subnet's secondary addresses, and returns whether that succeeded. */
+export async function deleteAddress(nic: string, address: HostAddress): Promise<boolean> {
+  if (address.family === 4)
+    await succeeds('sh', '-c', 'echo 1 > "$0"', `/proc/sys/net/ipv4/conf/${nic}/promote_secondaries`);
+  return succeeds('ip', 'address', 'del', formatHostAddress(address), 'dev', nic);
+}
 
 /** Returns whether systemd manages the services of this network namespace. */
 export function hasSystemd(): boolean {

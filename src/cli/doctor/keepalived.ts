@@ -1,9 +1,8 @@
 /** Diagnoses a host on which keepalived and baton meet. The functions are pure. */
+import { DELETE_GATE } from '../../host/network/host-gate.js';
 import { virtualIpsAddedOutsideBaton } from '../../host/network/inherited-addresses.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
-
-const DELETE_GATE = 'nft delete table inet baton; nft delete table arp baton';
 
 /** Reports a keepalived that moves addresses. One that only manages IPVS is no conflict. */
 export function diagnoseKeepalived({ vrrpPid, cluster, host }: HostFacts): Diagnosis[] {

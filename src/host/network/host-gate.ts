@@ -6,6 +6,8 @@ import { NftablesSession } from '../../../drivers/linux/netlink/nftables-session
 
 export { removeGateTables } from '../../../drivers/linux/gate/leftover-gate.js';
 
+export const DELETE_GATE = 'nft delete table inet baton; nft delete table arp baton';
+
 /**
  * Returns the virtual IPs that the gate covers, or only those that it blocks now. The list is empty if there is no gate,
  * or if it cannot be read.

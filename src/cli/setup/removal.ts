@@ -1,0 +1,87 @@
+/** Implements `baton daemon --clean-up`, which frees the virtual IPs of a stopped batond for other software. */
+import { existsSync } from 'node:fs';
+import type { Cluster } from '../../config/cluster.js';
+import { ClusterFileError } from '../../config/problem.js';
+import { isRoutedNet } from '../../core/routed.js';
+import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { isMacvlanName } from '../../core/wire/macvlan.js';
+import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
+import { lockStateDirectory } from '../../daemon/startup/state-lock.js';
+import { listHostNics } from '../../host/host.js';
+import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
+import { addressRemovalCommand } from '../../host/network/address-removal.js';
+import { DELETE_GATE, readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
+import { isAddedOutsideBaton } from '../../host/network/inherited-addresses.js';
+import { checkNetworkConfigFiles } from '../../host/network/network-files.js';
+import { wasInMaintenance } from '../../host/stored-maintenance.js';
+import { CommandFailure } from '../command.js';
+import { readStatus } from '../cutover/context.js';
+import { deleteAddress, run } from '../cutover/system.js';
+import type { LocalNode } from './local-daemon.js';
+
+type Paths = Omit<LocalNode, 'name'>;
+
+/** Deletes baton's virtual IPs, and then the gate. If it throws, the gate is still in place. */
+export async function cleanUpHost(self: Paths, log: (line: string) => void): Promise<void> {
+  if ((await readStatus(self)) !== null) throw new CommandFailure('batond is still running; stop it first');
+  // A batond in another container has its own run directory.
+  if (existsSync(self.stateDir)) lockStateDirectory(self.stateDir);
+  const cluster = await readClusterIfAny(self);
+  const gated = await readGatedAddresses();
+  const blocked = await readGatedAddresses('blocked');
+  const kept = wasInMaintenance(self.stateDir) ? gated.filter((address) => !blocked.includes(address)) : [];
+  const virtualIps = [...gated, ...(cluster === null ? [] : floatingAddressStrings(cluster))];
+  await deleteOwnAddresses(virtualIps, kept, log);
+  const holders = gated.length === 0 ? [] : await findOtherHolders(cluster, blocked);
+  if (holders.length > 0) {
+    log(`The gate (baton's nftables tables) was kept, and still blocks the virtual IPs: ${holders.join('; ')}.`);
+    return log(
+      `Remove the address from this host, or make sure that no other host serves it. Then run: ${DELETE_GATE}`,
+    );
+  }
+  const outcome = await removeGateTables();
+  if (!outcome.ok && outcome.why === 'failed')
+    throw new CommandFailure(`the gate (baton's nftables tables) cannot be deleted: ${outcome.text}`);
+  if (gated.length > 0) log("The gate (baton's nftables tables) was deleted.");
+}
+
+/** The gate also lists the virtual IPs, so the files may already have been deleted. */
+async function readClusterIfAny({ config, stateDir }: Paths): Promise<Cluster | null> {
+  try {
+    return (await readFileOrStoredCluster(config, stateDir)).cluster;
+  } catch (error) {
+    if (error instanceof ClusterFileError) return null;
+    throw error;
+  }
+}
+
+async function deleteOwnAddresses(virtualIps: string[], kept: string[], log: (line: string) => void): Promise<void> {
+  for (const nic of await listHostNics()) {
+    const own = nic.addresses.filter((it) => virtualIps.includes(it.address) && !isAddedOutsideBaton(it));
+    for (const address of own) {
+      const what = `The virtual IP ${address.address} on ${nic.nic}`;
+      if (kept.includes(address.address)) {
+        const command = addressRemovalCommand(nic, address);
+        log(`${what} was left in service, because the cluster is in maintenance mode. To delete it, run: ${command}`);
+      } else if (await deleteAddress(nic.nic, address)) log(`${what} was deleted.`);
+    }
+    if (isMacvlanName(nic.nic) && !own.some(({ address }) => kept.includes(address)))
+      await run('ip', 'link', 'delete', nic.nic);
+  }
+}
+
+/** Describes what would make this host answer beside the active node if the gate were gone. */
+async function findOtherHolders(cluster: Cluster | null, blocked: readonly string[]): Promise<string[]> {
+  const host = await listHostNics();
+  const files = cluster === null ? [] : checkNetworkConfigFiles(cluster, host).map(({ text }) => text);
+  // keepalived holds an election of its own, and a real server does not announce its address unless it is routed.
+  const hasKeepalived = listKeepalivedProcesses().some(runsVrrp);
+  const routed = cluster === null ? [] : floatingAddresses(cluster).filter(({ net }) => isRoutedNet(cluster, net));
+  const present = host.flatMap(({ nic, silent, addresses }) =>
+    addresses
+      .filter((it) => blocked.includes(it.address) && !(hasKeepalived && isAddedOutsideBaton(it)))
+      .filter(({ address }) => !silent || routed.some(({ prefix }) => prefix.address === address))
+      .map(({ address }) => `${address} is still configured on ${nic}`),
+  );
+  return [...files, ...present];
+}
