@@ -6,6 +6,7 @@
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
 import type { Address, NicObservation, Route } from '../../src/core/input.js';
+import { DAEMON_ROUTES_PER_LENGTH } from '../../src/core/takeover/routing-daemons.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from './netlink/address.js';
 import { readU32 } from './netlink/host-order.js';
 import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK, type Link } from './netlink/link.js';
@@ -78,6 +79,8 @@ export class KernelStateCache {
   /** The last reported MAC addresses of the links that are not monitored, and whether they may have changed since. */
   #otherMacs: string[] = [];
   #areOtherMacsStale = true;
+  /** Whether `invalidatePolledState` was called since they were last listed. */
+  #wasPolled = false;
   #otherDefaultRoutes: (4 | 6)[] = [];
 
   constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
@@ -136,8 +139,19 @@ export class KernelStateCache {
    * multicast groups.
    */
   invalidatePolledState(nics: readonly string[], groups: boolean): void {
+    this.#wasPolled = true;
     const tables: Table[] = groups ? ['settings', 'groups'] : ['settings'];
     for (const nic of nics) this.#mark(this.#monitored.get(nic), ...tables);
+  }
+
+  /** Marks the routes as stale, except in a large table with a default route, where no decision depends on the others. */
+  invalidateBulkRoutes(): void {
+    const all = [...this.#monitored.values()];
+    for (const table of ['routes4', 'routes6'] as const) {
+      const routes = all.flatMap((monitored) => monitored[table]);
+      if (routes.length > DAEMON_ROUTES_PER_LENGTH && routes.some(isDefaultRoute)) continue;
+      for (const monitored of all) this.#mark(monitored, table);
+    }
   }
 
   get nics(): string[] {
@@ -245,12 +259,18 @@ export class KernelStateCache {
     if (type !== RTM_DELADDR || family === 6) return;
     // Deleting a NIC's last address removes its routes. Routes on any NIC that have the address as their preferred
     // source are removed too.
+    if (owner) {
+      const before = owner.addresses4;
+      owner.addresses4 = before.filter((address) => address.local !== local);
+      // An unknown address shows that the cached list is of another moment.
+      if (owner.addresses4.length === 0 || owner.addresses4.length === before.length) this.#mark(owner, 'routes4');
+    }
     for (const each of this.#monitored.values())
-      if (each === owner || each.routes4.some((route) => route.preferredSource === local)) this.#mark(each, 'routes4');
+      if (each.routes4.some((route) => route.preferredSource === local)) this.#mark(each, 'routes4');
   }
 
   #onNeighbor(type: number, payload: Buffer): void {
-    const told = decodeNeighbour(payload);
+    const told = this.#neighbours.mayTrack(payload) ? decodeNeighbour(payload) : null;
     const monitored = told && this.#byIndex.get(told.ifindex);
     if (!monitored) return;
     if (this.#neighbours.applyNotification(monitored.nic, told.neighbour, type === RTM_NEWNEIGH))
@@ -295,7 +315,7 @@ export class KernelStateCache {
   #findOtherDefaultRoutes(present: MonitoredNic[]): (4 | 6)[] {
     return ([4, 6] as const).filter(
       (family) =>
-        !present.some((nic) => nic[`routes${family}`].some(({ destination }) => destination.endsWith('/0'))) &&
+        !present.some((nic) => nic[`routes${family}`].some(isDefaultRoute)) &&
         mayHaveDefaultRoute(this.#session, family),
     );
   }
@@ -337,10 +357,11 @@ export class KernelStateCache {
 
   #refreshNeighbours(present: MonitoredNic[]): void {
     const stale = present.filter((monitored) => monitored.stale.has('neighbours'));
-    const whole = stale.length > DUMPS_MAX ? dumpNeighbours(this.#session, 0) : undefined;
+    const { mayTrack } = this.#neighbours;
+    const whole = stale.length > DUMPS_MAX ? dumpNeighbours(this.#session, 0, mayTrack) : undefined;
     for (const monitored of stale) {
       const ifindex = monitored.ifindex ?? 0;
-      this.#neighbours.replace(monitored.nic, (whole ?? dumpNeighbours(this.#session, ifindex))(ifindex));
+      this.#neighbours.replace(monitored.nic, (whole ?? dumpNeighbours(this.#session, ifindex, mayTrack))(ifindex));
       monitored.stale.delete('neighbours');
     }
   }
@@ -374,8 +395,8 @@ export class KernelStateCache {
   }
 
   #takeChangedOtherMacs(): string[] | null {
-    if (!this.#areOtherMacsStale) return null;
-    this.#areOtherMacsStale = false;
+    if (!this.#areOtherMacsStale || (this.#otherMacs.length > PROMPT_MACS_MAX && !this.#wasPolled)) return null;
+    this.#areOtherMacsStale = this.#wasPolled = false;
     const macs = this.links.answeringMacs(({ name }) => !this.isMonitored(name));
     if (macs.join() === this.#otherMacs.join()) return null;
     this.#otherMacs = macs;
@@ -419,6 +440,10 @@ export class KernelStateCache {
 
 /** With more stale NICs than this, a single full dump is cheaper than one dump per NIC. */
 const DUMPS_MAX = 8;
+/** A longer list of MAC addresses, as on a container host, is reported at most once per poll. */
+const PROMPT_MACS_MAX = 100;
+
+const isDefaultRoute = ({ destination }: Route): boolean => destination.endsWith('/0');
 
 function newMonitoredNic(nic: string): MonitoredNic {
   const monitored: MonitoredNic = {

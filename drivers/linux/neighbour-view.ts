@@ -3,17 +3,30 @@
  * for gateways and peers.
  */
 import type { Neighbour, Route } from '../../src/core/input.js';
-import { NTF_PROXY, NUD_LEARNT, NUD_PERMANENT, NUD_STALE } from './netlink/neighbour.js';
+import { requireIpBytes } from './netlink/address.js';
+import { learnedAddressEnding, NTF_PROXY, NUD_LEARNT, NUD_PERMANENT, NUD_STALE } from './netlink/neighbour.js';
 
 export class NeighborCache {
   readonly #peers: readonly string[];
   #wanted: Set<string>;
   /** The entries by NIC name and then by entry key. */
   readonly #entries = new Map<string, Map<string, Neighbour>>();
+  /** The last four bytes of each address that has been tracked. */
+  readonly #endings = new Set<number>();
 
   constructor(peers: readonly string[]) {
     this.#peers = peers;
     this.#wanted = new Set(peers);
+  }
+
+  /** Returns false for most messages about untracked entries, which a large network has by the thousand. */
+  readonly mayTrack = (payload: Buffer): boolean => {
+    const ending = learnedAddressEnding(payload);
+    return ending === null || this.#endings.has(ending);
+  };
+
+  #noteEnding(address: string): void {
+    this.#endings.add(requireIpBytes(address).subarray(-4).readInt32BE());
   }
 
   /** Starts tracking the gateways of these routes. Returns true if any of them was not tracked before. */
@@ -24,6 +37,7 @@ export class NeighborCache {
       if (gateway !== undefined) this.#wanted.add(gateway);
       for (const leg of nextHops ?? []) if (leg.gateway !== undefined) this.#wanted.add(leg.gateway);
     }
+    for (const address of this.#wanted) this.#noteEnding(address);
     return [...this.#wanted].some((address) => !before.has(address));
   }
 
@@ -60,7 +74,11 @@ export class NeighborCache {
    * because its real state changes with every packet.
    */
   #toReported(neighbour: Neighbour): Neighbour | null {
-    if (neighbour.flags & NTF_PROXY || neighbour.state & NUD_PERMANENT) return neighbour;
+    if (neighbour.flags & NTF_PROXY || neighbour.state & NUD_PERMANENT) {
+      // The notification of its deletion no longer shows that the entry was permanent.
+      this.#noteEnding(neighbour.address);
+      return neighbour;
+    }
     if (!this.#wanted.has(neighbour.address) || neighbour.mac === '' || !(neighbour.state & NUD_LEARNT)) return null;
     return { ...neighbour, state: NUD_STALE };
   }

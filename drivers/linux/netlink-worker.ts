@@ -21,6 +21,7 @@ import type {
 import { KernelStateCache } from './kernel-state-cache.js';
 import { LinkReader } from './link-details/link-reader.js';
 import { MulticastMemberships } from './multicast.js';
+import { ALL_NOTIFICATIONS, isBulkRouteChange, NO_BULK_ROUTES } from './netlink/bulk-routes.js';
 import { type NetlinkMessage, NetlinkError } from './netlink/message.js';
 import { NetlinkMonitor } from './netlink/monitor.js';
 import { RtnetlinkSession } from './netlink/session.js';
@@ -54,6 +55,8 @@ const AFTER_ADDRESSES_MS: Ms = 8;
  * most half of a core.
  */
 const SLOW_SCAN_MS: Ms = 5;
+/** A routing daemon's changes are read after a pause, which grows so that they take at most this share of a core. */
+const BULK_ROUTES = { pauseMinMs: 250, cpuShare: 0.01 };
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
 /**
@@ -88,6 +91,8 @@ export class NetlinkWorker {
   #scanForCarrierLossAt: Ms = -Infinity;
   #retryMs: Ms = RETRY_MS;
   #pollCursor = 0;
+  #bulkRouteTimer: NodeJS.Timeout | undefined;
+  #bulkRoutePauseMs: Ms = BULK_ROUTES.pauseMinMs;
 
   /** Scans all state immediately and then keeps monitoring it. Throws if a netlink socket cannot be opened. */
   constructor(data: NetlinkWorkerConfig, post: (message: FromNetlinkWorker) => void, monitorBytes?: number) {
@@ -111,6 +116,7 @@ export class NetlinkWorker {
     };
     const listener = {
       heard: (message: NetlinkMessage) => {
+        if (isBulkRouteChange(message)) return this.#readBulkRoutesLater();
         this.#mirror.handleNotification(message);
         this.#realServer?.handleNotification(message);
         this.#linkReader.handleNotification(message);
@@ -243,6 +249,19 @@ export class NetlinkWorker {
     } catch (error) {
       this.log(`cannot write to the run directory: ${describeError(error)}`);
     }
+  }
+
+  /** Until then, the kernel drops the notifications about such routes. */
+  #readBulkRoutesLater(): void {
+    if (this.#bulkRouteTimer !== undefined) return;
+    this.#bulkRouteTimer = setTimeout(() => {
+      this.#bulkRouteTimer = undefined;
+      this.#monitor.setFilter(ALL_NOTIFICATIONS);
+      this.#mirror.invalidateBulkRoutes();
+      this.#scanNow();
+      this.#bulkRoutePauseMs = Math.max(BULK_ROUTES.pauseMinMs, this.#scanTookMs / BULK_ROUTES.cpuShare);
+    }, this.#bulkRoutePauseMs).unref();
+    this.#monitor.setFilter(NO_BULK_ROUTES);
   }
 
   #scanSoon(): void {

@@ -1,6 +1,7 @@
 /** Dumps addresses, routes and neighbor entries from the kernel, grouped by NIC. */
 import type { Address, Neighbour, Route } from '../../src/core/input.js';
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from './netlink/address.js';
+import { sampleBulkRoutes } from './netlink/bulk-routes.js';
 import { NetlinkError } from './netlink/message.js';
 import { decodeNeighbour, encodeNeighbourDump, RTM_GETNEIGH } from './netlink/neighbour.js';
 import { decodeRoute, encodeRouteDump, RTM_GETROUTE, type InterfaceNameLookup } from './netlink/route.js';
@@ -30,7 +31,7 @@ export function dumpAddresses(session: RtnetlinkSession, family: 4 | 6, ifindex:
   );
 }
 
-/** Dumps routes. A multipath route is listed under the NIC of each of its next hops. */
+/** Dumps routes, but only a sample of the bulk routes. A multipath route is listed under the NIC of each of its next hops. */
 export function dumpRoutes(
   session: RtnetlinkSession,
   family: 4 | 6,
@@ -38,8 +39,9 @@ export function dumpRoutes(
   names: InterfaceNameLookup,
 ): EntriesByIfindex<Route> {
   const filter = session.filters ? ifindex : 0;
+  const isWanted = sampleBulkRoutes(filter);
   const decodeReported = (payload: Buffer): Route | null => {
-    const route = decodeRoute(payload, names);
+    const route = isWanted(payload) ? decodeRoute(payload, names) : null;
     return route?.family === family && isRouteInNicObservations(route) ? route : null;
   };
   const found = emptyIfNicGone(() => session.dump(RTM_GETROUTE, encodeRouteDump(family, filter), decodeReported));
@@ -56,13 +58,16 @@ export function dumpRoutes(
 export function dumpNeighbours(
   session: Pick<RtnetlinkSession, 'dump' | 'filters'>,
   ifindex: number,
+  isWanted: (payload: Buffer) => boolean = () => true,
 ): EntriesByIfindex<Neighbour> {
+  const decode = (payload: Buffer): ReturnType<typeof decodeNeighbour> =>
+    isWanted(payload) ? decodeNeighbour(payload) : null;
   const filter = session.filters ? ifindex : 0;
   const found = ([4, 6] as const).flatMap((family) =>
     [false, true].flatMap((proxy) =>
-      emptyIfNicGone(() =>
-        session.dump(RTM_GETNEIGH, encodeNeighbourDump(family, filter, proxy), decodeNeighbour),
-      ).filter(({ neighbour }) => neighbour.family === family),
+      emptyIfNicGone(() => session.dump(RTM_GETNEIGH, encodeNeighbourDump(family, filter, proxy), decode)).filter(
+        ({ neighbour }) => neighbour.family === family,
+      ),
     ),
   );
   return groupByIfindex(found.map(({ ifindex: at, neighbour }) => [at, neighbour]));

@@ -169,10 +169,8 @@ export class ClientWatcher {
       unwatched.length > 0 ||
       [...traffic.values()].some(({ attempts, replies }) => attempts > 0 && replies === 0);
     if (!isDue) return false;
-    const protocols = new Set(unwatched.map(({ protocol }) => protocol));
-    for (const { port } of this.#ports.values()) protocols.add(port.protocol);
-    // TCP comes first, so that a kernel without udp_diag still lists it.
-    this.#listeners = protocols.size === 0 ? {} : await readListeners([...protocols].sort());
+    const ports = [...unwatched, ...[...this.#ports.values()].map(({ port }) => port)];
+    this.#listeners = ports.length === 0 ? {} : await readListeners(ports);
     this.#listenersAt = now;
     return true;
   }

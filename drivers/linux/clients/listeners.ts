@@ -7,7 +7,7 @@ import { formatIp } from '../../../src/core/wire/ip.js';
 import { DumpCollector } from '../netlink/dump.js';
 import { writeU32 } from '../netlink/host-order.js';
 import { attributeMap, decodeMessages, encodeMessage, NLM_F_DUMP, NLM_F_REQUEST } from '../netlink/message.js';
-import { FIELD, isIpv4Mapped, NETLINK_SOCK_DIAG } from '../netlink/sock-diag.js';
+import { encodeSocketFilter, FIELD, isIpv4Mapped, NETLINK_SOCK_DIAG } from '../netlink/sock-diag.js';
 import { withThreadedSession, type AskKernel } from '../netlink/threaded-session.js';
 import { AF } from '../socket.js';
 import { IP_PROTOCOL } from './port-key.js';
@@ -20,6 +20,8 @@ const INET_DIAG_SKV6ONLY = 11;
 const REQUEST = { family: 0, protocol: 1, states: 4, end: 56 } as const;
 /** TCP_LISTEN, and TCP_CLOSE, which is the state of an unconnected UDP socket. */
 const LISTENING_STATE = { tcp: 10, udp: 7 } as const;
+/** The kernel compares each socket with each port of a filter, so a longer filter would save nothing. */
+const FILTERED_PORTS_MAX = 1000;
 const ANY = { ipv4: '0.0.0.0', ipv6: '::' };
 
 /** The bound endpoints of each protocol, as `ADDRESS PORT`. A protocol is absent if the kernel cannot list it. */
@@ -32,24 +34,32 @@ export function isListening(listeners: Listeners, { address, protocol, port }: S
 }
 
 /** Never rejects, because a kernel without the modules tcp_diag and udp_diag only leaves the answer unknown. */
-export async function readListeners(protocols: Iterable<Protocol>): Promise<Listeners> {
+export async function readListeners(ports: readonly ServicePort[]): Promise<Listeners> {
   const listeners: Listeners = {};
   await withThreadedSession(NETLINK_SOCK_DIAG, async (ask) => {
-    for (const protocol of protocols) {
-      const bound = [...(await dump(ask, AF.inet, protocol)), ...(await dump(ask, AF.inet6, protocol))];
+    // TCP comes first, so that a kernel without udp_diag still lists it.
+    for (const protocol of ['tcp', 'udp'] as const) {
+      const numbers = [...new Set(ports.filter((it) => it.protocol === protocol).map(({ port }) => port))];
+      if (numbers.length === 0) continue;
+      const bound = [
+        ...(await dump(ask, AF.inet, protocol, numbers)),
+        ...(await dump(ask, AF.inet6, protocol, numbers)),
+      ];
       listeners[protocol] = new Set(bound);
     }
   }).catch(() => undefined);
   return listeners;
 }
 
-async function dump(ask: AskKernel, family: number, protocol: Protocol): Promise<string[]> {
+async function dump(ask: AskKernel, family: number, protocol: Protocol, ports: number[]): Promise<string[]> {
   const request = Buffer.alloc(REQUEST.end);
   request[REQUEST.family] = family;
   request[REQUEST.protocol] = IP_PROTOCOL[protocol];
   writeU32(request, 1 << LISTENING_STATE[protocol], REQUEST.states);
+  const ends = ports.map((port) => ({ ip: new Uint8Array(0), port }));
+  const parts = ends.length > FILTERED_PORTS_MAX ? [request] : [request, encodeSocketFilter(ends)];
   const collector = new DumpCollector(endpointsOf);
-  let reply = await ask(encodeMessage(SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, [request]));
+  let reply = await ask(encodeMessage(SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, parts));
   for (; ; reply = await ask(new Uint8Array(0))) {
     const found = collector.addReplies(decodeMessages(reply));
     if (found !== null) return found.flat();

@@ -21,7 +21,7 @@ export const NLM_F_APPEND = 0x800;
 const NLM_F_CAPPED = 0x100;
 const NLM_F_ACK_TLVS = 0x200;
 const NLMSGERR_ATTR_MSG = 1;
-const HEADER_BYTES = 16;
+export const HEADER_BYTES = 16;
 /** The two highest bits of an attribute's type are the flags "nested" and "network byte order". */
 export const NLA_F_NESTED = 0x8000;
 const NLA_TYPE_MASK = 0x3fff;

@@ -65,6 +65,11 @@ export class NetlinkMonitor {
     }
   }
 
+  /** Makes the kernel drop the notifications that a classic BPF program rejects. */
+  setFilter(program: Uint8Array): void {
+    this.#socket.setFilter(program);
+  }
+
   /** Delivers all pending notifications now, without returning to the event loop. */
   drain(): void {
     for (;;) {

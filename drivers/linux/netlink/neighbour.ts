@@ -49,6 +49,16 @@ export function decodeNeighbour(payload: Buffer): { ifindex: number; neighbour: 
   };
 }
 
+/**
+ * Returns the last four bytes of a learned entry's address, without decoding the message. Returns null for a permanent or
+ * proxy entry, and if the address is not the first attribute.
+ */
+export function learnedAddressEnding(payload: Buffer): number | null {
+  const end = FIXED_HEADER_BYTES + 4 + (ipVersionOfFamily(payload[0]) === 4 ? 4 : 16);
+  if (payload.length < end || readU16(payload, FIXED_HEADER_BYTES + 2) !== NDA_DST) return null;
+  return readU16(payload, 8) & NUD_PERMANENT || payload[10]! & NTF_PROXY ? null : payload.readInt32BE(end - 4);
+}
+
 /** Encodes a neighbor entry. Throws `NetlinkError` EINVAL for an invalid IP or MAC address. */
 export function encodeNeighbour(ifindex: number, neighbour: Neighbour): Buffer[] {
   const { family, address, mac, state, flags, protocol } = neighbour;

@@ -155,12 +155,17 @@ function visitReply(reply: Buffer, visit: (reply: Buffer, at: number) => void): 
   return false;
 }
 
-/** Encodes struct inet_diag_req with a filter that accepts a socket as soon as one address matches. */
+/** Encodes struct inet_diag_req. */
 function encodeListRequest(addresses: readonly string[]): Buffer {
   const request = Buffer.alloc(60);
   writeU32(request, STATE_MASK, 52);
-  const ips = addresses.map(ipBytes);
-  const filter = Buffer.alloc(ips.reduce((bytes, ip) => bytes + 16 + ip.length, 4));
+  const filter = encodeSocketFilter(addresses.map((address) => ({ ip: ipBytes(address) })));
+  return encodeMessage(TCPDIAG_GETSOCK, NLM_F_REQUEST | NLM_F_DUMP, 0, [request, filter]);
+}
+
+/** Encodes an attribute that accepts a socket as soon as its local end matches one of `ends`. An empty `ip` matches any. */
+export function encodeSocketFilter(ends: readonly { ip: Uint8Array; port?: number }[]): Buffer {
+  const filter = Buffer.alloc(ends.reduce((bytes, { ip }) => bytes + 16 + ip.length, 4));
   // An instruction has a code, and the distances to jump on a match and otherwise. A jump never matches.
   const instruction = (at: number, code: number, onMatch: number, otherwise: number): void => {
     filter[at] = code;
@@ -168,13 +173,13 @@ function encodeListRequest(addresses: readonly string[]): Buffer {
     writeU16(filter, otherwise, at + 2);
   };
   let at = 0;
-  for (const ip of ips) {
+  for (const { ip, port = -1 } of ends) {
     const length = 12 + ip.length;
     instruction(at, INET_DIAG_BC_S_COND, length, length + 4);
-    // This is struct inet_diag_hostcond for any port. An IPv4 condition also matches IPv4-mapped addresses.
-    filter[at + 4] = ip.length === 4 ? AF.inet : AF.inet6;
+    // This is struct inet_diag_hostcond. An IPv4 condition also matches IPv4-mapped addresses.
+    if (ip.length > 0) filter[at + 4] = ip.length === 4 ? AF.inet : AF.inet6;
     filter[at + 5] = 8 * ip.length;
-    writeU32(filter, -1, at + 8);
+    writeU32(filter, port, at + 8);
     filter.set(ip, at + 12);
     at += length;
     instruction(at, INET_DIAG_BC_JMP, 4, filter.length - at);
@@ -182,10 +187,7 @@ function encodeListRequest(addresses: readonly string[]): Buffer {
   }
   // Jumping to the end of the filter accepts the socket, and jumping past the end rejects it.
   instruction(at, INET_DIAG_BC_JMP, 4, 8);
-  return encodeMessage(TCPDIAG_GETSOCK, NLM_F_REQUEST | NLM_F_DUMP, 0, [
-    request,
-    attribute(INET_DIAG_REQ_BYTECODE, filter),
-  ]);
+  return attribute(INET_DIAG_REQ_BYTECODE, filter);
 }
 
 /** Encodes struct inet_diag_req_v2. The ID includes the cookie, so a newer socket with the same ports is safe. */

@@ -190,7 +190,7 @@ async function findNicReferences(nics: readonly string[]): Promise<HostFacts['na
     commandOutput('ip', ['rule', 'show']),
     commandOutput('ip', ['-6', 'rule', 'show']),
     commandOutput('ip', ['nexthop', 'show']),
-    commandOutput('nft', ['list', 'ruleset']),
+    commandOutput('nft', ['--terse', 'list', 'ruleset']),
     commandOutput('ss', ['-Htuna']),
   ]);
   const found: HostFacts['naming'] = [];

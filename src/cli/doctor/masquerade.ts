@@ -13,7 +13,7 @@ export async function readMasqueradeRules(): Promise<string[]> {
   // Listing the x_tables rules would load the kernel's NAT table if nothing uses it yet.
   const hasLegacyNat = readFileOrNull('/proc/net/ip_tables_names')?.split('\n').includes('nat');
   const listings = await Promise.all([
-    commandOutput('nft', ['--stateless', 'list', 'ruleset']),
+    commandOutput('nft', ['--stateless', '--terse', 'list', 'ruleset']),
     hasLegacyNat ? commandOutput('iptables-legacy-save', ['-t', 'nat']) : null,
   ]);
   return listings

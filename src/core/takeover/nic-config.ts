@@ -20,6 +20,7 @@ import {
   canonicalRouteText,
   sortedJson,
 } from './identity.js';
+import { routingDaemonOf } from './routing-daemons.js';
 import { originalRoute } from './switch/substitute-routes.js';
 
 export interface NicConfig {
@@ -42,27 +43,6 @@ const PROTOCOL_KERNEL = 2;
 const NUD_STALE = 0x04;
 const NUD_UNUSABLE = 0x01 | 0x20;
 
-/** The RTPROT_* numbers of the routing daemons that restore their routes themselves (linux/rtnetlink.h). */
-const DAEMON_PROTOCOLS: Record<number, string> = {
-  8: 'gated',
-  10: 'mrt',
-  11: 'zebra',
-  12: 'bird',
-  13: 'dnrouted',
-  14: 'xorp',
-  15: 'ntk',
-  17: 'mrouted',
-  18: 'keepalived',
-  42: 'babel',
-  84: 'ovn',
-  99: 'openr',
-  186: 'bgp',
-  187: 'isis',
-  188: 'ospf',
-  189: 'rip',
-  192: 'eigrp',
-};
-
 type RouteHandling = 'moves' | 'follows' | { stays: string };
 
 export function emptyNicConfig(at: Ms): NicConfig {
@@ -77,7 +57,7 @@ export function routeHandlingOnFailover(route: Route, addresses: readonly Addres
   if (route.nextHopId !== undefined) return { stays: 'nexthop object' };
   if (isFromRouterAdvertisement(route) || isCopiedRaRoute(route) || isHostRouteOfVirtualIp(route)) return 'follows';
   if (route.protocol === 1) return { stays: 'redirect' };
-  const daemon = DAEMON_PROTOCOLS[route.protocol] ?? (route.protocol >= 186 ? `protocol ${route.protocol}` : undefined);
+  const daemon = routingDaemonOf(route.protocol);
   if (daemon !== undefined) return { stays: `routing daemon (${daemon})` };
   if (route.protocol !== PROTOCOL_KERNEL) return 'moves';
   // A network manager that sets noprefixroute adds its own prefix route under the kernel's protocol, and that route has

@@ -4,6 +4,7 @@ import type * as cases from './inside/hands-cases.js';
 import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/hands-cases.ts', import.meta.url);
+const foreignTables = new URL('./inside/foreign-tables.ts', import.meta.url);
 type Cases = typeof cases;
 
 /** Each test starts one or two processes, which transpile the modules that they load. */
@@ -34,6 +35,23 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
       ['10.7.0.254', 0x04],
       ['10.7.0.9', 0x04],
     ]);
+  });
+
+  it("a routing daemon's table is only sampled, but its default route and all static routes are reported", async () => {
+    expect(await ns.call(foreignTables, 'routingDaemon')).toBeLessThan(50);
+  });
+
+  it("the kernel drops only the notifications about a routing daemon's specific routes", async () => {
+    expect(await ns.call(foreignTables, 'filteredRoutes')).toEqual([
+      '0.0.0.0/0',
+      '0.0.0.0/0',
+      '21.0.0.0/8',
+      '21.0.0.0/8',
+    ]);
+  });
+
+  it('the deletion of a permanent neighbor entry is reported', async () => {
+    expect(await ns.call(foreignTables, 'deletedPermanentNeighbour')).toEqual([1, 0]);
   });
 
   it('the netlink worker adds and removes hundreds of addresses in one batch, and a rejected address does not block the others', async () => {

@@ -31,6 +31,7 @@ import {
   type NicConfig,
   readNicConfig,
 } from '../nic-config.js';
+import { DAEMON_ROUTES_PER_LENGTH } from '../routing-daemons.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { isLeftToHost, withFreshLifetimes } from './leased-addresses.js';
 import { routesRefusedOn } from './refused-routes.js';
@@ -287,7 +288,8 @@ function logUnmovableItems(context: TakeoverContext, net: NetState, seen: NicObs
 function summarizeRoutes(destinations: readonly string[]): string {
   const shown = destinations.slice(0, LISTED_ROUTES_MAX).sort();
   const more = destinations.length - shown.length;
-  return `route ${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const count = destinations.length < DAEMON_ROUTES_PER_LENGTH ? more : `at least ${more}`;
+  return `route ${shown.join(', ')}${more > 0 ? ` and ${count} more` : ''}`;
 }
 
 /**

@@ -275,7 +275,7 @@ describe('learning the interface configuration', () => {
     bench.observe();
     const logged = bench.journal.filter((x) => x.event === 'not-moved').map((x) => x.evidence?.['what']);
     const named = [0, 1, 2, 3, 4].map((i) => `10.20.${i}.0/24`).join(', ');
-    expect(logged).toEqual([[`route ${named} and 95 more (routing daemon (bird))`]]);
+    expect(logged).toEqual([[`route ${named} and at least 95 more (routing daemon (bird))`]]);
   });
 
   it('addresses move with their remaining lifetime, and expired addresses do not move', () => {
