@@ -8,6 +8,7 @@ import { availableParallelism, loadavg, release } from 'node:os';
 import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { activePairs } from '../keepalived/comparison.js';
 import { UsageError, type Bench } from './bench.js';
+import { busyHostBench } from './busy-host.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
@@ -62,6 +63,7 @@ const BENCHES: Record<string, Bench> = {
   connections: connectionsBench,
   change: configChangeBench,
   footprint: footprintBench,
+  'busy-host': busyHostBench,
   frames: framesBench,
   'idle-growth': idleGrowthBench,
   console: webConsoleBench,
