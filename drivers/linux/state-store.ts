@@ -6,9 +6,10 @@
  * synced. All I/O runs on libuv's thread pool, so the engine thread never waits for a disk.
  */
 import { closeSync, constants, fdatasyncSync, fstatSync, openSync, readFileSync } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
+import { access, open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Input } from '../../src/core/input.js';
+import { TEST_WRITE_ID } from '../../src/core/membership/disk-test.js';
 import {
   encodeNewSlotFile,
   planSlotWrite,
@@ -24,6 +25,8 @@ export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 export const STATE_FILE = 'state.record';
 /** The flags for opening the record file. O_NOFOLLOW ensures that the target of a symbolic link is never written. */
 const OVERWRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC | constants.O_NOFOLLOW;
+/** This many disk tests after a successful write change no data, which spares flash memory. */
+const EMPTY_TESTS = 29;
 
 interface PendingRecord {
   id: number;
@@ -44,6 +47,7 @@ export class StateStore {
   #opened: OpenRecordFile | null = null;
   #waiting: PendingRecord | null = null;
   #busy = false;
+  #emptyTestsLeft = 0;
   #writing: Promise<void> | null = null;
 
   /**
@@ -102,10 +106,26 @@ export class StateStore {
     this.#busy = true;
     if (!this.#prepared) await this.prepare();
     for (let next = this.#next(); next !== null; next = this.#next()) {
-      const failed = await captureFailure(this.#write(next.text));
+      const isSpared = next.id === TEST_WRITE_ID && this.#emptyTestsLeft > 0 && (await this.#passesEmptyTest());
+      const failed = isSpared ? undefined : await captureFailure(this.#write(next.text));
+      if (isSpared) this.#emptyTestsLeft--;
+      else this.#emptyTestsLeft = failed ? 0 : EMPTY_TESTS;
       this.#done({ kind: 'persisted', id: next.id, ...(failed && { failed }) });
     }
     this.#busy = false;
+  }
+
+  /** An empty write still waits for a frozen file system, and a sync for a disk with a write cache. */
+  async #passesEmptyTest(): Promise<boolean> {
+    const { file } = this.#opened!;
+    try {
+      await access(join(this.#directory, STATE_FILE), constants.W_OK);
+      await file.write(Buffer.alloc(1), 0, 0, 0);
+      await file.datasync();
+      return (await file.stat()).nlink > 0;
+    } catch {
+      return false;
+    }
   }
 
   #next(): PendingRecord | null {

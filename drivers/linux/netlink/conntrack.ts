@@ -114,7 +114,7 @@ export interface ListingOptions {
 /** Returns the number of entries in this network namespace, which is 0 if the host does not track connections. */
 export function countTrackedFlows(): number {
   try {
-    return Number(readFileSync('/proc/sys/net/netfilter/nf_conntrack_count', 'latin1'));
+    return Number(readFileSync('/proc/sys/net/netfilter/nf_conntrack_count', 'utf8'));
   } catch {
     return 0;
   }

@@ -17,6 +17,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import { encodeNewSlotFile, SECTOR_BYTES } from '../../../drivers/linux/state-slots.js';
 import { readDurableState, StateStore, type StateWriteCompletedInput } from '../../../drivers/linux/state-store.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { TEST_WRITE_ID } from '../../../src/core/membership/disk-test.js';
 import { asRoot } from './inside.js';
 
 const root = mkdtempSync(join(tmpdir(), 'baton-state-'));
@@ -56,6 +57,24 @@ describe('the durable state record', () => {
     expect(readDurableState(folder)).toEqual({ durable: record, damaged: false });
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(readdirSync(folder)).toEqual(['state.record']);
+  });
+
+  it('only one disk test in 30 changes the file, but each notices that the directory is gone', async () => {
+    const store = open();
+    const write = async (id: number): Promise<void> => {
+      results = [];
+      store.store(id, record);
+      await waitForPersisted(id);
+    };
+    await write(1);
+    const before = readFileSync(file);
+    for (let test = 1; test <= 30; test++) {
+      await write(TEST_WRITE_ID);
+      expect(readFileSync(file).equals(before)).toBe(test < 30);
+    }
+    rmSync(folder, { recursive: true });
+    await write(TEST_WRITE_ID);
+    expect(results[0]!.failed?.code).toBe('ENOENT');
   });
 
   it('a state record that was never written is reported as absent, not as damaged', () => {

@@ -155,7 +155,8 @@ export const QUORUM_ALARMS = {
   'disk-test-failed': {
     title: 'State directory fails its test',
     news: ['The state directory of {node} fails its test', 'The state directory of {node} passes its test'],
-    meaning: 'batond tests its state directory with a write every 10 s. The last write failed, or took more than 5 s.',
+    meaning:
+      'batond tests its state directory with an empty write and a sync every 10 s, and with real data every five minutes. The last test failed, or took more than 5 s.',
     effect:
       'The packages of this node keep running until the cluster state next changes. The node could not vote or take over a package.',
     action:
