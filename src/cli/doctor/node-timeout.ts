@@ -56,9 +56,12 @@ export function diagnoseNodeTimeout({ daemon, cluster }: HostFacts): Diagnosis[]
   const isObserved =
     daemon.uptimeMs >= OBSERVATION_MIN_MS && daemon.status.peers.every(({ health }) => health === 'alive');
   if (!isObserved || 2 * fasterMs > timing.nodeTimeoutMs) return [];
-  if (findTimingViolations({ ...timing, nodeTimeoutMs: fasterMs }).length > 0) return [];
+  const allows = (heartbeatMs: Ms): boolean =>
+    findTimingViolations({ ...timing, heartbeatMs, nodeTimeoutMs: fasterMs }).length === 0;
+  if (!allows(Math.min(timing.heartbeatMs, TIMING_PROFILES.default.heartbeatMs))) return [];
+  const removal = allows(timing.heartbeatMs) ? '' : 'remove the other timing settings, ';
   const days = Math.floor(daemon.uptimeMs / DAY_MS);
   const text = `in ${days} days, this node has seen no pause longer than ${longest}, but a failover waits for ${current} (nodeTimeout)`;
-  const fix = `No action is needed. For a faster failover, ${advice(fasterMs)}.`;
+  const fix = `No action is needed. For a faster failover, ${removal}${advice(fasterMs)}.`;
   return [{ what: GENEROUS_TIMEOUT, severity: 'note', text, fix }];
 }

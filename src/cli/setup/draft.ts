@@ -64,12 +64,13 @@ export function describeHost(
   file: ConfigEditor,
   { cluster, key, node, pauseCause }: NewClusterOptions,
   nets: readonly DiscoveredNet[],
+  hasFrugalTiming = false,
 ): void {
   assertNodeNameNotReserved(node);
   file.set(['cluster'], cluster);
   file.set(['key'], key);
   file.set(['log'], { format: 'text' }, { isLine: true, comment: 'one readable line per message instead of JSON' });
-  toleratePauses(file, pauseCause);
+  toleratePauses(file, pauseCause, hasFrugalTiming);
   for (const [i, { gateway }] of nets.entries()) {
     const net = { heartbeat: i === 0 ? 'public' : 'private', ...(gateway && { targets: [gateway] }) };
     file.set(['nets', networkName(i)], net, {

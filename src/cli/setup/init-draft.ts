@@ -32,7 +32,8 @@ export function draftFirstPackage(
   { addresses, checks }: FirstPackage,
 ): string {
   const file = new ConfigEditor(HEADER);
-  describeHost(file, options, nets);
+  const hasFrugalTiming = nets.every(({ standby }) => standby.length === 0);
+  describeHost(file, options, nets, hasFrugalTiming);
   file.set(['quorum'], 'none', {
     comment: 'two nodes may both answer if they lose contact; on a third machine, run: baton join NODE --tie-breaker',
   });

@@ -14,10 +14,20 @@ const HOW_TO_SHORTEN = `for a faster failover, set ${formatConfigDuration(TIMING
 /** Also matches the 5s in files that 0.5.0 generated. */
 const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: (?:${TOLERANT}|5s) \\} # .*; ${HOW_TO_SHORTEN}\\n`, 'm');
 
+/**
+ * This timing has the same limits with half as many wake-ups. A pause can begin just before a heartbeat, so the timeout is
+ * slightly longer. It would slow down an interface failover.
+ */
+const FRUGAL = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
+
 /** A file that already has a timing keeps it. */
-export function toleratePauses(file: ConfigEditor, cause: PauseCause | null): void {
+export function toleratePauses(file: ConfigEditor, cause: PauseCause | null, isFrugal = false): void {
   if (cause === null || file.hasMapping(['timing']) || file.scalar(['timing']) !== undefined) return;
-  file.set(['timing'], { nodeTimeout: TOLERANT }, { isLine: true, comment: `${REASONS[cause]}; ${HOW_TO_SHORTEN}` });
+  const advice = isFrugal ? 'for a faster failover, delete this line and run: baton apply' : HOW_TO_SHORTEN;
+  file.set(['timing'], isFrugal ? FRUGAL : { nodeTimeout: TOLERANT }, {
+    isLine: true,
+    comment: `${REASONS[cause]}; ${advice}`,
+  });
 }
 
 /** Removes the line that `toleratePauses` wrote, unless it was edited. */

@@ -21,6 +21,7 @@ packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net
 
 test.each([
   { timeout: '1s', gapMs: 210, delayMs: 5, days: 30, advice: [] },
+  { timeout: '3100ms, heartbeat: 400ms', gapMs: 410, delayMs: 5, days: 7, advice: ['node-timeout-generous 1s'] },
   { timeout: '1s', gapMs: 660, delayMs: 5, days: 0, advice: [] },
   { timeout: '1s', gapMs: 800, delayMs: 5, days: 0, advice: ['node-timeout 1.2s'] },
   { timeout: '1s', gapMs: 2200, delayMs: 5, days: 0, advice: ['node-timeout 3.3s'] },

@@ -112,3 +112,19 @@ test('a failure undoes the steps in reverse order, and reports one that cannot b
   await expect(work).rejects.toThrow('it failed\nNot every step was undone.\nthe second step remains: busy');
   expect(undone).toEqual([3, 1]);
 });
+
+test.each([
+  ['virtual-machine', [], 400],
+  ['virtual-machine', ['eth1'], 200],
+  [null, [], 200],
+] as const)(
+  'with the pause cause %s and the standby interfaces %j, init polls every %d ms',
+  (pauseCause, standby, pollMs) => {
+    const net = { ...NET, standby: [...standby] };
+    const first = { addresses: [{ address: '10.77.0.100', net }], checks: [] };
+    const { timing } = parseCluster(
+      draftFirstPackage({ cluster: 'shop', key: '/key', node: 'alpha', pauseCause }, [net], first),
+    );
+    expect(timing.pollMs).toBe(pollMs);
+  },
+);
