@@ -100,6 +100,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   };
   'gate-refused': Failure;
   'gate-flushed': Failure;
+  'gate-slow': Delay;
   'address-in-use': { package: string; address: string; mac?: string };
 
   // Nodes and heartbeats
@@ -115,7 +116,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   rerouted: { node: string };
   'clock-rate': { node: string; leastPpm: number; mostPpm: number; limitPpm: number };
   'node-copied': { node?: string; on: string; first: string | undefined; second: string; isSecond?: boolean };
-  'node-slow': { times: number; windowMs: Ms; renewalMs: Ms | null };
+  'node-slow': { times: number; windowMs: Ms; renewalMs: Ms | null; stall?: Delay };
 
   // Quorum, arbiter and fencing
   'no-quorum': QuorumWait;
@@ -245,3 +246,9 @@ interface DaemonAlarmFacts {
 }
 
 export type DaemonAlarm = keyof DaemonAlarmFacts;
+
+/** A delay that cost a lease, and the `nodeTimeout` that would tolerate it. */
+interface Delay {
+  forMs: Ms;
+  nodeTimeoutMs: Ms;
+}

@@ -5,15 +5,13 @@ import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
 import { longestPauseMs } from '../../core/health/peer.js';
 import type { Ms } from '../../core/input.js';
+import { tolerantNodeTimeoutMs } from '../../core/membership/lease-duration.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 
 /** The code of the note that offers a faster failover. It is not a problem. */
 export const GENEROUS_TIMEOUT = 'node-timeout-generous';
 
-/** The next pause may be longer than any so far. */
-const RESERVE_FACTOR = 1.5;
-const STEP_MS: Ms = 100;
 /** A shorter observation could miss a weekly backup. */
 const OBSERVATION_MIN_MS: Ms = 7 * DAY_MS;
 
@@ -39,7 +37,7 @@ export function diagnoseNodeTimeout({ daemon, cluster }: HostFacts): Diagnosis[]
   if (daemon === null || daemon.shadow || cluster.packages.length === 0 || daemon.status.peers.length === 0) return [];
   const { timing } = cluster;
   const { ms, peer } = longestSilence(daemon, timing);
-  const neededMs = Math.ceil((RESERVE_FACTOR * ms) / STEP_MS) * STEP_MS;
+  const neededMs = tolerantNodeTimeoutMs(ms);
   const [longest, current] = [Math.round(ms), timing.nodeTimeoutMs].map(formatConfigDuration);
   const advice = (nodeTimeoutMs: Ms): string =>
     `set timing.nodeTimeout to ${formatConfigDuration(nodeTimeoutMs)} and run "baton apply"`;

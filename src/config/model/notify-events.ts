@@ -60,6 +60,7 @@ export const NOTIFY_TOPICS = {
       'mac-refused',
       'rival-manager',
       'gate-flushed',
+      'gate-slow',
     ],
     info: ['nic-switched'],
   },

@@ -22,3 +22,12 @@ export function safeWaitForLeaseExpiryMs(leaseMs: Ms, { marginMs }: Pick<Bounds,
 export function leaseMs({ nodeTimeoutMs, marginMs }: Bounds): Ms {
   return Math.floor((nodeTimeoutMs / (1 + MAX_CLOCK_RATE_ERROR) - marginMs) * (1 - MAX_CLOCK_RATE_ERROR) * 1000) / 1000;
 }
+
+/** The next pause may be longer than any so far. */
+const RESERVE_FACTOR = 1.5;
+const STEP_MS: Ms = 100;
+
+/** Returns the `nodeTimeout` to recommend if two renewals of a lease can be this far apart. */
+export function tolerantNodeTimeoutMs(gapMs: Ms): Ms {
+  return Math.ceil((RESERVE_FACTOR * gapMs) / STEP_MS) * STEP_MS;
+}

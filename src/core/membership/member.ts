@@ -62,7 +62,7 @@ import {
   confirmFencedByOperator,
 } from './fencing.js';
 import { DISK_TEST_INTERVAL_MS, recordDiskTestResult, testDiskIfDue } from './disk-test.js';
-import { collectFailedTests, healthFlagDeadlines } from './node-fitness.js';
+import { collectFailedTests, healthFlagDeadlines, recordStall } from './node-fitness.js';
 import {
   forceClusterState,
   whyForceStartIsRefused,
@@ -239,6 +239,7 @@ export function handleInput(context: MembershipInputContext, input: Input): bool
       if (!hasReleased) return false;
       break;
     case 'stalled':
+      recordStall(context, input.forMs);
       handleStall(context, input.forMs);
       break;
     case 'woke':

@@ -3,6 +3,7 @@
  * cannot write to disk cannot follow any order. A node that keeps losing its lease, because of slow messages or stalls,
  * serves only intermittently. Both conditions are reported in every heartbeat, as are the failing readiness tests.
  */
+import { tolerantNodeTimeoutMs } from './lease-duration.js';
 import { hasLostDefaultRoute } from '../health/default-route.js';
 import type { HealthState } from '../health/state.js';
 import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
@@ -29,6 +30,16 @@ function windowMs({ cluster }: NodeEnvironment): Ms {
 export function recordLeaseLoss({ env, state, now }: MembershipContextWithoutActions): void {
   const counted = losesLease(env, state) ? state.lapses : state.lapses.filter((at) => now - at < windowMs(env));
   state.lapses = [...counted, now].slice(-LEASE_LOSS_LIMIT);
+}
+
+/** Remembers the longest recent stall of this daemon that can have cost it a lease. */
+export function recordStall({ env, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
+  if (forMs < env.cluster.timing.nodeTimeoutMs / 2) return;
+  state.stall = { at: now, forMs: Math.max(Math.round(forMs), recentStallMs(env, state, now)) };
+}
+
+function recentStallMs(env: NodeEnvironment, { stall }: MembershipState, at: Ms): Ms {
+  return stall !== undefined && at - stall.at < windowMs(env) ? stall.forMs : 0;
 }
 
 /** Returns whether this node keeps losing its lease. It counts as healthy again after a whole window without a loss. */
@@ -83,10 +94,14 @@ export function failedTestsByNode(env: NodeEnvironment, state: MembershipState):
 export function updateSlowNodeAlarm(context: MembershipContext): void {
   const { env, state } = context;
   if (!losesLease(env, state)) return clearAlarm(context, 'node-slow');
+  const forMs = recentStallMs(env, state, state.lapses.at(-1)!);
+  const { timing } = env.cluster;
+  const nodeTimeoutMs = tolerantNodeTimeoutMs(Math.max(timing.nodeTimeoutMs, forMs + timing.heartbeatMs));
   raiseAlarm(context, 'node-slow', 'node-slow', {
     times: LEASE_LOSS_LIMIT,
     windowMs: windowMs(env),
     renewalMs: state.grantTookMs,
+    ...(forMs > 0 && { stall: { forMs, nodeTimeoutMs } }),
   });
 }
 

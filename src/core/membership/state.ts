@@ -383,6 +383,8 @@ export interface MembershipState extends FailedRelayPaths {
   grantTookMs: Ms | null;
   /** The times at which the lease recently expired, newest last. */
   lapses: Ms[];
+  /** The end of the last long stall of this daemon, and the longest duration in that series of stalls. */
+  stall?: { at: Ms; forMs: Ms };
   /** The coordinator that this node follows, which may be this node itself. */
   coordinator: string | null;
   coordinatorHeardAt: Ms;

@@ -23,7 +23,7 @@ interface WrittenPackage {
 }
 
 /** The alarms about past events, which stay active for a minute so that an operator sees them. */
-const LINGERING_ALARMS: readonly string[] = ['gate-flushed', 'address-conflict', 'rival-manager'];
+const LINGERING_ALARMS: readonly string[] = ['gate-flushed', 'gate-slow', 'address-conflict', 'rival-manager'];
 const LOSS_ALARMS: readonly string[] = ['link-degraded', 'path-degraded'];
 /** The `failover` settings under which only an operator starts a package on another node. */
 const MANUAL_FAILOVER: readonly unknown[] = ['manual', 'never'];

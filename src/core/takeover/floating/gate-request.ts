@@ -14,13 +14,14 @@ import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';
+import { tolerantNodeTimeoutMs } from '../../membership/lease-duration.js';
 import { isListed } from '../../lookup.js';
 
 const RETRY_FIRST: Ms = 5;
 const RETRY_LONGEST: Ms = 1000;
 const REFUSALS_UNTIL_ALARM = 3;
-/** How long the alarm stays raised after another program has flushed the gate's rules. */
-const FLUSH_ALARM_MS: Ms = 60_000;
+/** How long an alarm stays raised after another program has flushed the gate's rules, or has delayed a write. */
+const ALARM_MS: Ms = 60_000;
 
 export function usesGate(cluster: Cluster): boolean {
   return cluster.packages.length > 0 && cluster.fence === 'gate';
@@ -82,6 +83,7 @@ export function handleGateWritten(context: TakeoverContext, id: number, outcome:
   const { gate } = state.floating;
   const written = gate.pending.find((order) => order.id === id);
   if (written === undefined) return;
+  reportSlowWrite(context, tookMs);
   gate.pending = gate.pending.filter((order) => order.id > id);
   const { held, leaseEnd, relays } = written;
   if (outcome.ok) {
@@ -105,6 +107,20 @@ export function handleGateWritten(context: TakeoverContext, id: number, outcome:
   logEvent(context, { event: 'gate', cause: outcome.why, evidence });
   if (gate.refusals >= REFUSALS_UNTIL_ALARM)
     raiseTakeoverAlarm(context, 'gate refused', 'gate-refused', { error: text });
+}
+
+/** Raises an alarm if the gate closed during a write that had ample time. */
+function reportSlowWrite(context: TakeoverContext, tookMs: Ms): void {
+  const { env, state, now } = context;
+  const { gate } = state.floating;
+  const { nodeTimeoutMs, heartbeatMs } = env.cluster.timing;
+  if (tookMs < nodeTimeoutMs / 2 || now < (gate.known?.leaseEnd ?? Infinity)) return;
+  gate.slowAt = now;
+  const delay = {
+    forMs: Math.round(tookMs),
+    nodeTimeoutMs: tolerantNodeTimeoutMs(Math.max(nodeTimeoutMs, tookMs + heartbeatMs)),
+  };
+  raiseTakeoverAlarm(context, 'gate slow', 'gate-slow', delay);
 }
 
 function endRefusals(context: TakeoverContext): void {
@@ -187,7 +203,11 @@ export function gateStatus(context: Pick<TakeoverContext, 'env' | 'state'>, now:
 
 export function endGateAlarm(context: TakeoverContext): void {
   const { gate } = context.state.floating;
-  if (gate.lostAt === null || context.now < gate.lostAt + FLUSH_ALARM_MS) return;
+  if (context.now >= (gate.slowAt ?? Infinity) + ALARM_MS) {
+    delete gate.slowAt;
+    clearTakeoverAlarm(context, 'gate slow');
+  }
+  if (gate.lostAt === null || context.now < gate.lostAt + ALARM_MS) return;
   gate.lostAt = null;
   clearTakeoverAlarm(context, 'gate flushed');
 }
@@ -198,5 +218,5 @@ export function endGateAlarm(context: TakeoverContext): void {
  */
 export function gateDeadline(gate: GateState, now: Ms): Ms {
   const retry = gate.retryAt > now ? gate.retryAt : Infinity;
-  return Math.min(retry, gate.lostAt === null ? Infinity : gate.lostAt + FLUSH_ALARM_MS);
+  return Math.min(retry, Math.min(gate.lostAt ?? Infinity, gate.slowAt ?? Infinity) + ALARM_MS);
 }

@@ -41,6 +41,8 @@ export interface GateState {
   /** Whether the rules were flushed while a write was in flight, so that its effect is unknown and it must be repeated. */
   again: boolean;
   lostAt: Ms | null;
+  /** When a slow write last let the gate close. It is absent once that alarm has ended. */
+  slowAt?: Ms;
 }
 
 /** The latest requested change of one address on one NIC, kept until its effect has been observed. */

@@ -287,6 +287,18 @@ export const NETWORK_ALARMS = {
     text: ({ error }) =>
       `another program removed the nftables rules that guard the virtual IPs (the gate), and baton restored them: ${error}`,
   },
+  'gate-slow': {
+    title: 'Gate was updated too slowly',
+    news: ['{node} waited too long for nftables', '{node} updates its gate in time again'],
+    meaning:
+      'The lease expired in the kernel while baton was waiting for nftables, which runs one transaction at a time. The alarm ends after one minute.',
+    effect: 'The virtual IPs on this node did not answer until the update had finished, or until they had moved.',
+    action:
+      'Load large firewall sets in several transactions, or raise `timing.nodeTimeout` to the value that the alarm names.',
+    page: 'docs/reference/limits.md',
+    text: ({ forMs, nodeTimeoutMs }) =>
+      `the virtual IPs were blocked, because renewing the lease in nftables took ${forMs} ms. The usual cause is another program that loads a large firewall. A nodeTimeout of ${nodeTimeoutMs}ms would tolerate this`,
+  },
   'gate-refused': {
     title: 'Gate cannot be updated',
     news: ['{node} cannot update its gate', '{node} can update its gate again'],

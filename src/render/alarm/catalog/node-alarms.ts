@@ -28,11 +28,14 @@ export const NODE_ALARMS = {
       'The lease of this node has expired several times in a short period, because the node or its network is too slow. The node gets no packages while another node is healthy.',
     effect: 'Each time that this node loses its lease, its packages are down until they have moved to another node.',
     action:
-      'Look for CPU overload, swapping and packet loss on this node. On a busy virtual machine, consider `timing: calm`.',
+      'Look for CPU overload, swapping, reloads of a large firewall and packet loss on this node. On a busy virtual machine, consider `timing: calm`.',
     page: 'docs/operating/troubleshooting.md',
-    text: ({ times, windowMs, renewalMs }) => {
+    text: ({ times, windowMs, renewalMs, stall }) => {
       const trip = renewalMs === null ? '' : `; the last renewal took ${Math.round(renewalMs)} ms`;
-      return `this node keeps losing its lease (at least ${times} times within ${Math.round(windowMs / 1000)} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy`;
+      const cause = stall
+        ? `. batond could not run for ${stall.forMs} ms, which a nodeTimeout of ${stall.nodeTimeoutMs}ms would tolerate`
+        : '';
+      return `this node keeps losing its lease (at least ${times} times within ${Math.round(windowMs / 1000)} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy${cause}`;
     },
   },
   'node-copied': {
