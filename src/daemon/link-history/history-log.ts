@@ -22,6 +22,8 @@ const EARLY_SAMPLES = { count: 4, eachMs: 2000 };
 const MINUTES_OF_SAMPLES = 10;
 /** This many minutes wait in memory while the disk is full or does not answer. */
 const UNWRITTEN_MINUTES_MAX = 60;
+/** Minutes without loss are written this many at a time, because each append makes a file system write several blocks. */
+const CLEAN_MINUTES_PER_WRITE = 3;
 const SLICE_MS: Ms = 4;
 
 export class LinkHistoryLog {
@@ -56,7 +58,7 @@ export class LinkHistoryLog {
     const points = this.#sampler.sample(table, now);
     if (this.#samples.length === 0) this.#samples.push([]);
     if (points.length > 0) this.#samples.at(-1)!.push(encodeRecord({ at: now, points }));
-    if (!isMinuteOver || this.#isWriting) return;
+    if (!isMinuteOver || this.#isWriting || this.#mayPostponeWrite()) return;
     this.#isWriting = true;
     await this.#run(() => this.#write(now));
     this.#isWriting = false;
@@ -110,6 +112,12 @@ export class LinkHistoryLog {
     // A sample has too few probes to stand for the worst loss, unless it shows a dead path.
     for (const { point } of points) if (point.peakLossRatio < 1) point.peakLossRatio = point.lossRatio;
     return [encodeRecord({ at, points })];
+  }
+
+  #mayPostponeWrite(): boolean {
+    const { length } = this.#unwritten;
+    if (this.#coarsenedIn === 0 || length === 0 || length >= CLEAN_MINUTES_PER_WRITE) return false;
+    return this.#unwritten.every((line) => decodeRecord(line)?.points.every(({ point }) => point.lossRatio === 0));
   }
 
   #endMinute(): void {

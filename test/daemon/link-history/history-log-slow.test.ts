@@ -212,3 +212,15 @@ test('272 paths keep 90 days in bounded space, and a query lets other work run',
   expect(stepMs).toBeLessThan(DAY_MS);
   expect(mergePoints(paths[0]!.points, now).spanMs).toBeGreaterThan(89.9 * DAY_MS);
 });
+
+test('clean minutes are written three at a time, and a minute with loss at once', async () => {
+  const hasWritten: boolean[] = [];
+  await sample(minutes(2));
+  for (const row of [{}, {}, {}, DEAD, {}]) {
+    const before = fileSizes().join();
+    await sample(minutes(1, row));
+    hasWritten.push(fileSizes().join() !== before);
+  }
+  // A minute ends with the first sample of the next.
+  expect(hasWritten).toEqual([false, false, true, false, true]);
+});
