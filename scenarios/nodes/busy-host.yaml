@@ -1,5 +1,6 @@
 # The load consists of four busy loops across all processors, repeated loading of a firewall with 100,000 elements, and
-# the deletion of namespaces with hundreds of NICs. With the default timing, nothing moves.
+# the deletion of namespaces with hundreds of NICs. With the default timing, nothing should move. On a kernel without
+# preemption, leases usually expire; see "Busy hosts" in docs/reference/limits.md.
 #
 #         client  arbiter
 #              │  │
