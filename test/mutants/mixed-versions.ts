@@ -43,6 +43,20 @@ import { upgradeStatus } from '../../src/client/released-status.js';`,
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },
+      // Each daemon keeps the uptime log of its own version.
+      {
+        file: 'src/simulation/invariant/no-false-downtime.ts',
+        find: 'export class NoFalseDowntimeInvariant',
+        replace: `import { PackageAvailabilityLogger as ReleasedLogger } from ${JSON.stringify(join(released, '../../uptime/watch.js'))};
+export class NoFalseDowntimeInvariant`,
+      },
+      {
+        file: 'src/simulation/invariant/no-false-downtime.ts',
+        find: 'new PackageAvailabilityLogger(',
+        replace: 'new (machine.availability ? PackageAvailabilityLogger : ReleasedLogger)(',
+      },
+      // The last release rejects this key.
+      { file: 'src/simulation/explorer/cluster-file.ts', find: "{ onTargetLoss: 'keep' }", replace: '{}' },
       ...KNOWN_FAULTS,
     ],
   };
