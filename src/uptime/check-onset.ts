@@ -1,6 +1,6 @@
 /** A health check needs several attempts to change its result, and clients are affected from the first of them. */
 import type { Package } from '../config/cluster.js';
-import { reportedCheckOnset } from '../core/health/check-onset.js';
+import { reportedCheckOnset } from '../core/health/checks/check-onset.js';
 import type { ReportedCheckOnset } from '../core/health/state.js';
 import type { Ms } from '../core/input.js';
 import type { Node } from '../core/node.js';

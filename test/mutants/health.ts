@@ -30,7 +30,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'an interface that receives nothing is marked down without confirmation from a third interface',
     edits: [
       {
-        file: 'src/core/health/nic-diagnosis.ts',
+        file: 'src/core/health/interfaces/nic-diagnosis.ts',
         find: '  const third = missesWhatOthersReceive(evidence);',
         replace: '  const third = missesWhatOthersReceive(evidence) || evidence.proven;',
       },
@@ -44,7 +44,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'a missed poll frame does not start a test of all interfaces',
     edits: [
       {
-        file: 'src/core/health/poller.ts',
+        file: 'src/core/health/poller/poller.ts',
         find: '  }\n  enterFullPolling(context, net, net.holdMs, cause, evidence);',
         replace: '  }\n  void [cause, evidence];',
       },
@@ -58,7 +58,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'an interface counts as repaired as soon as it has a carrier',
     edits: [
       {
-        file: 'src/core/health/nic-evaluation.ts',
+        file: 'src/core/health/interfaces/nic-evaluation.ts',
         find: '    if (now - since < upDelayMs) {',
         replace: '    if (now - since < 0 * upDelayMs) {',
       },
@@ -72,7 +72,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'addresses fail back to an interface no matter how often its link flaps',
     edits: [
       {
-        file: 'src/core/health/flap.ts',
+        file: 'src/core/health/interfaces/flap.ts',
         find: '  if (nic.downs.length <= net.flapMax) return;',
         replace: '  if (nic.downs.length <= 1000 * net.flapMax) return;',
       },
@@ -86,7 +86,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'a replayed heartbeat is accepted',
     edits: [
       {
-        file: 'src/core/health/replay.ts',
+        file: 'src/core/health/sessions/replay.ts',
         find: '  if (sequence > replayWindow.highest) return false;',
         replace: '  if (sequence > 0) return false;',
       },
@@ -100,7 +100,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'a replayed poll frame is accepted',
     edits: [
       {
-        file: 'src/core/health/session.ts',
+        file: 'src/core/health/sessions/session.ts',
         find: '  if (poll.sequence <= (nic.hears[key]?.sequence ?? 0) || poll.sequence <= sender.settled) return ',
         replace: '  if (poll.sequence <= 0) return ',
       },
@@ -128,7 +128,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'the vote of a node with a different configuration is counted',
     edits: [
       {
-        file: 'src/core/health/admission.ts',
+        file: 'src/core/health/sessions/admission.ts',
         find: '  if (!shortConfigDigest(env).startsWith(heartbeat.digest)) {',
         replace: '  if (!shortConfigDigest(env).startsWith(heartbeat.digest) && now < 0) {',
       },

@@ -43,12 +43,12 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     plants: 'the pings that a router refuses because of its rate limit count as loss',
     edits: [
       {
-        file: 'src/core/health/target-loss.ts',
+        file: 'src/core/health/targets/target-loss.ts',
         find: 'if (test.score >= SCORE.proven && isAboveThreshold)',
         replace: 'if (echo.lost > 0)',
       },
       {
-        file: 'src/core/health/target-loss.ts',
+        file: 'src/core/health/targets/target-loss.ts',
         find: 'const isLimited = !routed &&',
         replace: 'const isLimited = false &&',
       },

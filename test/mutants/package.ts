@@ -201,7 +201,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a required check is treated as optional if no node passes it',
     edits: [
       {
-        file: 'src/core/health/check.ts',
+        file: 'src/core/health/checks/check.ts',
         find: '  return verdict?.failing != null && !checks[verdict.failing]!.required;',
         replace: '  return verdict?.failing != null;',
       },

@@ -106,7 +106,11 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     name: 'rollback-unnoticed',
     plants: 'a node that was rolled back to a snapshot continues its run',
     edits: [
-      { file: 'src/core/health/admission.ts', find: '  detectRollback(context, peer, heartbeat);\n', replace: '' },
+      {
+        file: 'src/core/health/sessions/admission.ts',
+        find: '  detectRollback(context, peer, heartbeat);\n',
+        replace: '',
+      },
     ],
     caughtBy: ['L1'],
     aim: 'snapshot-rollback',

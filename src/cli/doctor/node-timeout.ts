@@ -3,7 +3,7 @@ import type { DaemonStatus } from '../../client/document.js';
 import type { Timing } from '../../config/cluster.js';
 import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
-import { longestPauseMs } from '../../core/health/peer.js';
+import { longestPauseMs } from '../../core/health/heartbeats/peer.js';
 import type { Ms } from '../../core/input.js';
 import { tolerantNodeTimeoutMs } from '../../core/membership/lease-duration.js';
 import type { Diagnosis } from './diagnosis.js';

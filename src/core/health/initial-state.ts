@@ -5,16 +5,16 @@
 import { clusterNameHash } from '../wire/poll.js';
 import type { Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
-import { bridgedNetName, nicsOnBridgedNet } from './bridged.js';
-import { initialChecksState } from './check.js';
-import { scheduleHeartbeats } from './heartbeat-schedule.js';
-import { initialKeyState } from './keys.js';
-import { initialPeers } from './peer.js';
-import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poll-schedule.js';
-import { initialSerialState } from './serial.js';
+import { bridgedNetName, nicsOnBridgedNet } from './poller/bridged.js';
+import { initialChecksState } from './checks/check.js';
+import { scheduleHeartbeats } from './heartbeats/heartbeat-schedule.js';
+import { initialKeyState } from './sessions/keys.js';
+import { initialPeers } from './heartbeats/peer.js';
+import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poller/poll-schedule.js';
+import { initialSerialState } from './heartbeats/serial.js';
 import { FAR_FUTURE, NEVER, nicKey, type HealthState } from './state.js';
-import type { NetState, NicState } from './nic-state.js';
-import { fullPollIntervalMs } from './window.js';
+import type { NetState, NicState } from './interfaces/nic-state.js';
+import { fullPollIntervalMs } from './poller/window.js';
 
 const PHASES = 10;
 

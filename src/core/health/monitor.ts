@@ -25,43 +25,47 @@ import type { PollFrame } from '../wire/poll-content.js';
 import { readMac } from '../wire/mac.js';
 import type { Input, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
-import { handleDatagram, handleSerialFrame } from './admission.js';
-import { recordPollFromOtherNetwork } from './cabling.js';
+import { handleDatagram, handleSerialFrame } from './sessions/admission.js';
+import { recordPollFromOtherNetwork } from './poller/cabling.js';
 import {
   discardChecksAfterDaemonStall,
   runChecksOfVanishedServices,
   runDueChecks,
   handleCheckResult,
-} from './check.js';
-import { handlePollWithOwnName, recordClonedPeerDetected } from './cloned-node.js';
-import { updateCounters } from './counter.js';
-import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.js';
-import { bridgedNetName } from './bridged.js';
-import { recordPeerPresence } from './sign-of-life.js';
-import { runHeartbeatTimers, extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
-import { updateHeartbeatPathInterfaces } from './path.js';
+} from './checks/check.js';
+import { handlePollWithOwnName, recordClonedPeerDetected } from './sessions/cloned-node.js';
+import { updateCounters } from './interfaces/counter.js';
+import { setNextPollFrameDeadline, postponeExpectedPolls } from './poller/expectation.js';
+import { bridgedNetName } from './poller/bridged.js';
+import { recordPeerPresence } from './heartbeats/sign-of-life.js';
+import {
+  runHeartbeatTimers,
+  extendPeerTimeoutsAfterStall,
+  scheduleHeartbeats,
+} from './heartbeats/heartbeat-schedule.js';
+import { updateHeartbeatPathInterfaces } from './heartbeats/path.js';
 import {
   countMissingPolls,
   recordPollFrame,
   storePeerConnectivityRows,
   lastTimeNodeReceivedFromNic,
-} from './connectivity.js';
-import { evaluateLinkChange } from './nic-evaluation.js';
-import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
+} from './poller/connectivity.js';
+import { evaluateLinkChange } from './interfaces/nic-evaluation.js';
+import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './sessions/keys.js';
 import { qualityOf } from './quality/access.js';
 import { recordMulticast } from './quality/delivery.js';
 import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
 import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
-import { logPortChanges } from './lag-port.js';
+import { logPortChanges } from './interfaces/lag-port.js';
 import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
-import { applyLinkObservation, applyCarrierPoll } from './link.js';
-import { updatePollDeadlineForNet, recomputeNextPollDeadline } from './poll-schedule.js';
-import { startFullPollingOnSuspicion, enterFullPolling, sendPollFrame } from './poller.js';
-import { updateStandbyNicReadiness } from './readiness.js';
-import { handleSerialChanged } from './serial.js';
-import { runPollTimers, handleNicHealthChange } from './round.js';
-import { admitPollFrame } from './session.js';
+import { applyLinkObservation, applyCarrierPoll } from './interfaces/link.js';
+import { updatePollDeadlineForNet, recomputeNextPollDeadline } from './poller/poll-schedule.js';
+import { startFullPollingOnSuspicion, enterFullPolling, sendPollFrame } from './poller/poller.js';
+import { updateStandbyNicReadiness } from './interfaces/readiness.js';
+import { handleSerialChanged } from './heartbeats/serial.js';
+import { runPollTimers, handleNicHealthChange } from './poller/round.js';
+import { admitPollFrame } from './sessions/session.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
@@ -70,14 +74,14 @@ import {
   type HealthContext,
   type HealthContextWithoutActions,
 } from './state.js';
-import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
-import { discardSilenceSince, measureTargetReply } from './target-loss.js';
-import { followUpTargetReply } from './target-requests.js';
-import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './target.js';
-import { fullPollIntervalMs, pollGraceMs } from './window.js';
+import type { NetState, NicState, NicHealthVerdict } from './interfaces/nic-state.js';
+import { discardSilenceSince, measureTargetReply } from './targets/target-loss.js';
+import { followUpTargetReply } from './targets/target-requests.js';
+import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './targets/target.js';
+import { fullPollIntervalMs, pollGraceMs } from './poller/window.js';
 import { batchIntervalMs } from '../batching.js';
 
-export type { NicHealthVerdict } from './nic-state.js';
+export type { NicHealthVerdict } from './interfaces/nic-state.js';
 export type { HealthState } from './state.js';
 export {
   clientLinkSince,
@@ -88,15 +92,20 @@ export {
   reachesPingTarget,
   clientReachability,
   type ClientReachability,
-} from './reach.js';
-export { acceptedKeys } from './keys.js';
-export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
-export { effectivePriority, weightedChecks } from './priority.js';
+} from './targets/reach.js';
+export { acceptedKeys } from './sessions/keys.js';
+export { packagesWithChecks, checkResultOnNode, ownPriority, passesRequiredChecks } from './checks/check.js';
+export { effectivePriority, weightedChecks } from './checks/priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
-export { isAliveWithoutHeartbeats, peerPresence, peerReachesNoTarget, setOwnPresence } from './sign-of-life.js';
+export {
+  isAliveWithoutHeartbeats,
+  peerPresence,
+  peerReachesNoTarget,
+  setOwnPresence,
+} from './heartbeats/sign-of-life.js';
 export { lossOnNet } from './quality/lossy-nets.js';
 export type { LossyNet } from './quality/state.js';
-export { isLaterClone } from './cloned-node.js';
+export { isLaterClone } from './sessions/cloned-node.js';
 export { initialState } from './initial-state.js';
 export { applyConfig } from './apply-config.js';
 export {
@@ -108,7 +117,7 @@ export {
   setRecurringParts,
   sendToPeer,
   type PeerView,
-} from './peer-messaging.js';
+} from './heartbeats/peer-messaging.js';
 export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /**

@@ -3,8 +3,8 @@ import type { HealthCheck, Package } from '../../config/cluster.js';
 import { clientNetsByPackage } from '../client-nets.js';
 import type { HealthReason } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
-import { checkResultOnNode, ownPriority, passesRequiredChecks } from './check.js';
-import { isNetUp } from './peer-messaging.js';
+import { checkResultOnNode, ownPriority, passesRequiredChecks } from './checks/check.js';
+import { isNetUp } from './heartbeats/peer-messaging.js';
 import type { HealthState } from './state.js';
 
 export interface OwnPackageHealth {

@@ -11,10 +11,16 @@ import type { CheckFailure, Ms } from '../input.js';
 import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
-import type { ClusterKeyRotationState, HeartbeatPathState, PeerSession, PeerState, SerialState } from './peer-state.js';
+import type {
+  ClusterKeyRotationState,
+  HeartbeatPathState,
+  PeerSession,
+  PeerState,
+  SerialState,
+} from './heartbeats/peer-state.js';
 import type { LinkDetailsState } from './link-details/state.js';
 import type { QualityState } from './quality/state.js';
-import type { NetState, NicKey, NicState } from './nic-state.js';
+import type { NetState, NicKey, NicState } from './interfaces/nic-state.js';
 
 /** The state of one health check on this node. */
 export interface HealthCheckState {

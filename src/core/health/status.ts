@@ -1,5 +1,5 @@
 /** Builds the health stage's part of the node status. */
-import { failbackHeldUntil } from './verdict.js';
+import { failbackHeldUntil } from './interfaces/verdict.js';
 import { heldNic, type Avoidance } from '../avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
@@ -15,20 +15,20 @@ import type {
   PeerStatus,
 } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
-import { bridgedNetConfig, bridgedNetName } from './bridged.js';
-import { receptionTimesInReport } from './connectivity.js';
-import { keysStatus } from './keys.js';
+import { bridgedNetConfig, bridgedNetName } from './poller/bridged.js';
+import { receptionTimesInReport } from './poller/connectivity.js';
+import { keysStatus } from './sessions/keys.js';
 import { describeLink } from './link-details/readings.js';
-import { configuredNicNames } from './nic-index.js';
+import { configuredNicNames } from './interfaces/nic-index.js';
 import { linkQualityStatus } from './quality/quality.js';
 import { buildPathTable, describeTable } from './quality/table.js';
-import { usesPublicHeartbeatFallback } from './reroute.js';
+import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
-import type { PeerState, HeartbeatPathState } from './peer-state.js';
-import type { NetState, NicState } from './nic-state.js';
-import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
-import { verdictLabel } from './verdict.js';
-import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
+import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
+import type { NetState, NicState } from './interfaces/nic-state.js';
+import { isTargetAnswering, areArpOrNdpProbesFiltered } from './targets/target.js';
+import { verdictLabel } from './interfaces/verdict.js';
+import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
 export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'hearing' | 'quality'>;

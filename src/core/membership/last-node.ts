@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import { hasPingTargets } from '../health/bridged.js';
+import { hasPingTargets } from '../health/poller/bridged.js';
 import {
   clientLinkSince,
   missesWorkingTarget,

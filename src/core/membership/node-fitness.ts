@@ -4,7 +4,7 @@
  * serves only intermittently. Both conditions are reported in every heartbeat, as are the failing readiness tests.
  */
 import { tolerantNodeTimeoutMs } from './lease-duration.js';
-import { hasLostDefaultRoute } from '../health/default-route.js';
+import { hasLostDefaultRoute } from '../health/routes/default-route.js';
 import type { HealthState } from '../health/state.js';
 import type { NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { Ms } from '../input.js';

@@ -10,7 +10,7 @@ import type { AnsweredMessageId, MembershipMessage, RoleTransferMessage } from '
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { DecisionInputs } from '../equality.js';
-import type { ClientReachability } from '../health/reach.js';
+import type { ClientReachability } from '../health/targets/reach.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { Revision } from '../revision.js';

@@ -26,7 +26,7 @@ import {
   type MembershipContextWithoutActions,
 } from './state.js';
 import type { AlarmFacts } from '../alarm.js';
-import { hasPingTargets } from '../health/bridged.js';
+import { hasPingTargets } from '../health/poller/bridged.js';
 import { clearAlarm, raiseAlarm } from '../journal.js';
 import type { QuorumWait } from '../status-details.js';
 

@@ -1,6 +1,6 @@
 /** Reports what keeps a package from serving its clients. It is computed only for the status, and decides nothing. */
 import type { Cluster, Package } from '../../config/cluster.js';
-import { checkedUnit } from '../health/checked-unit.js';
+import { checkedUnit } from '../health/checks/checked-unit.js';
 import { findPackage } from '../lookup.js';
 import type { PackageObstacle, PackageStatus } from '../status.js';
 import { commandLine } from '../request.js';

@@ -1,7 +1,7 @@
 /** Decides when a move is relayed, and what happens to a package that has to move again before its relay has ended. */
 import type { Cluster, Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import { mayFailOnPurpose } from '../health/check-failure.js';
+import { mayFailOnPurpose } from '../health/checks/check-failure.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/cluster-state.js';
 import { findCheckFailure } from './check-results.js';

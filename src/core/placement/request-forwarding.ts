@@ -6,7 +6,7 @@ import { decodeForwardedRequest, decodeForwardedResponse, encodeForwardedRequest
 import { PART_KIND } from '../wire/part.js';
 import * as health from '../health/monitor.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
-import { findPeerKeyOrConfigMismatchAlarm } from '../health/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../health/sessions/foreign-heartbeats.js';
 import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import { isClusterRequest } from '../request-fields.js';

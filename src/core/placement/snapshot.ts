@@ -6,7 +6,7 @@ import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
 import { exclusivePackages, findStorageUser, needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
-import { clientPathsByPackage } from '../health/client-routes.js';
+import { clientPathsByPackage } from '../health/routes/client-routes.js';
 import { isRoutedPackage } from '../routed.js';
 import { clientNetsByPackage } from '../client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';

@@ -6,7 +6,7 @@ import type { Package } from '../../config/cluster.js';
 import type { DecisionInputs } from '../equality.js';
 import type { PackageCheckResult } from '../health/monitor.js';
 import type { PlacementInputDropReason } from '../cause.js';
-import type { ClientPath } from '../health/client-routes.js';
+import type { ClientPath } from '../health/routes/client-routes.js';
 import type { HealthState } from '../health/state.js';
 import type { PackagePrerequisites, Ms } from '../input.js';
 import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';

@@ -8,7 +8,7 @@ import type { Action, KernelNetworkChange } from '../action.js';
 import type { Cluster, NodeNet } from '../../config/cluster.js';
 import { isDeepEqual } from '../equality.js';
 import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
-import { hasConfiguredNic } from '../health/nic-index.js';
+import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
 import { addressesBlockedByConfigChange } from '../membership/lease-config.js';

@@ -2,7 +2,7 @@
  * Applies the sysctl settings that each NIC needs. They are set once, when the NIC is first observed, and restored at a
  * clean stop. If something changes them later, `baton doctor` reports it.
  */
-import { configuredNicNames } from '../health/nic-index.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { NicObservation } from '../input.js';
 import { logEvent } from './alarms.js';
 import { startAnnouncementBurst } from './announce/announce.js';

@@ -6,7 +6,7 @@ import { decodeArp, isGratuitousArp } from '../wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../wire/ethernet.js';
 import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../wire/ip.js';
 import { decodeNdp } from '../wire/ndp.js';
-import { configuredNicNames } from '../health/nic-index.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { TakeoverContext } from './context.js';
 
 export interface AddressClaim {

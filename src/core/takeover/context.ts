@@ -5,8 +5,8 @@
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
 import type { HeartbeatPart } from '../wire/part.js';
-import type { UnplannedFailure } from '../health/check-failure.js';
-import type { NicHealthVerdict } from '../health/nic-state.js';
+import type { UnplannedFailure } from '../health/checks/check-failure.js';
+import type { NicHealthVerdict } from '../health/interfaces/nic-state.js';
 import type { Ms } from '../input.js';
 import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
 import type { NodeEnvironment } from '../environment.js';

@@ -5,7 +5,7 @@
 import { memoizeByObject } from '../computed-once.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { macvlanName } from '../wire/macvlan.js';
-import { configuredNicNames } from '../health/nic-index.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { NodeEnvironment } from '../environment.js';
 import { floatingAddresses } from './floating-address.js';
 import { primaryAndStandbyNics } from './own-nets.js';

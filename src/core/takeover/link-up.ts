@@ -4,7 +4,7 @@
  * administrator who sets it down is not overridden. The run directory keeps that knowledge across a restart of batond,
  * but not across a stop or a reboot.
  */
-import { configuredNicNames } from '../health/nic-index.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms, NicObservation } from '../input.js';
 import { logEvent } from './alarms.js';
 import type { TakeoverContext } from './context.js';

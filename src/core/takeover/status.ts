@@ -3,7 +3,7 @@
  * state of the gate.
  */
 import { heldNic, type Avoidance } from '../avoidance.js';
-import { configuredNicNames } from '../health/nic-index.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/cluster-state.js';
 import type {

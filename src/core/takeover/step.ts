@@ -3,7 +3,7 @@
  * affected network is evaluated, and then the floating addresses, which follow their networks' active NICs.
  * Announcements are sent last.
  */
-import { hasConfiguredNic, configuredNicNames } from '../health/nic-index.js';
+import { hasConfiguredNic, configuredNicNames } from '../health/interfaces/nic-index.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { logEvent } from './alarms.js';

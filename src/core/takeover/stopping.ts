@@ -9,7 +9,7 @@
  */
 import type { KernelNetworkChange } from '../action.js';
 import type { NodeNet } from '../../config/cluster.js';
-import { hasConfiguredNic, configuredNicNames } from '../health/nic-index.js';
+import { hasConfiguredNic, configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
 import { handoverTimeoutMs, stopTimeoutMs } from './stop-limits.js';
 import { logEvent } from './alarms.js';

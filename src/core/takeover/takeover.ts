@@ -18,7 +18,7 @@ import {
   sendToPeer,
   nicVerdict,
 } from '../health/monitor.js';
-import { ownUnplannedFailure } from '../health/check-failure.js';
+import { ownUnplannedFailure } from '../health/checks/check-failure.js';
 import { NEVER, type HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';

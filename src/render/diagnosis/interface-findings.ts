@@ -11,7 +11,7 @@ import { joinWithAnd } from '../text/words.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
 import { lossFaultOf } from './path-findings.js';
-import { verdictLabel } from '../../core/health/verdict.js';
+import { verdictLabel } from '../../core/health/interfaces/verdict.js';
 
 export interface KnownNic extends NicCondition {
   node: string;

@@ -2,7 +2,7 @@ import { Port } from '../../../drivers/simulator/bridge.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Nic } from '../../../drivers/simulator/nic.js';
 import type { NodeNet } from '../../config/cluster.js';
-import { configuredNicNames } from '../../core/health/nic-index.js';
+import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import type { Ms } from '../../core/input.js';
 import { maxNicFailoverMs } from './bounds.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';

@@ -2,17 +2,17 @@
  * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
  * were added since get their initial values, and fields whose form has changed are converted.
  */
-import { bridgedNetConfig } from '../../core/health/bridged.js';
+import { bridgedNetConfig } from '../../core/health/poller/bridged.js';
 import { parseKeeperRefusal } from '../../../drivers/agent/user.js';
 import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
-import { findStandbyFaults } from '../../core/health/readiness.js';
+import { findStandbyFaults } from '../../core/health/interfaces/readiness.js';
 import { NO_FACTS } from '../../core/reachability/facts.js';
 import { emptySummary, newPort } from '../../core/reachability/port-state.js';
 import type { Hold } from '../../core/avoidance.js';
-import { FIRST_HOLD_FRACTION } from '../../core/health/flap.js';
+import { FIRST_HOLD_FRACTION } from '../../core/health/interfaces/flap.js';
 import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
 import type { Ms } from '../../core/time.js';
-import { newSession } from '../../core/health/session.js';
+import { newSession } from '../../core/health/sessions/session.js';
 import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/settings.js';

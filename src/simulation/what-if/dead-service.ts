@@ -1,7 +1,7 @@
 /** Measures the time that a package spends on a node whose service has failed. Pings miss it, because the node still answers. */
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { Package } from '../../config/cluster.js';
-import { checkRunsOn } from '../../core/health/check.js';
+import { checkRunsOn } from '../../core/health/checks/check.js';
 import type { Ms } from '../../core/input.js';
 import { testsService } from '../../core/placement/priorities.js';
 import type { ScenarioReport } from '../report.js';

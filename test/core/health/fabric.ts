@@ -12,7 +12,7 @@ import { arpReply, decodeArp } from '../../../src/core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
 import { decodeNdp, neighborAdvertisementReply } from '../../../src/core/wire/ndp.js';
 import * as health from '../../../src/core/health/monitor.js';
-import { verdictLabel as describeVerdict } from '../../../src/core/health/verdict.js';
+import { verdictLabel as describeVerdict } from '../../../src/core/health/interfaces/verdict.js';
 import type { Input, NicObservation } from '../../../src/core/input.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import type { Fault } from './faults.js';

@@ -15,7 +15,7 @@ import {
 } from '../../../src/core/wire/poll.js';
 import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import { decodeConnectivityReport, CONNECTIVITY_PART_KIND } from '../../../src/core/wire/link-report.js';
-import { buildLinkReports } from '../../../src/core/health/link-report.js';
+import { buildLinkReports } from '../../../src/core/health/heartbeats/link-report.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { DEFAULT_TIMING, Fabric, fakeAuthTag } from './fabric.js';
 

@@ -5,7 +5,7 @@
 import type { Action } from '../../../src/core/action.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 import type { NodePresence } from '../../../src/core/wire/poll-content.js';
-import type { ClientReachability } from '../../../src/core/health/reach.js';
+import type { ClientReachability } from '../../../src/core/health/targets/reach.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { PeerHealth } from '../../../src/core/status.js';
 import type { NodeEnvironment } from '../../../src/core/environment.js';

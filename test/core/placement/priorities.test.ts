@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { HealthCheck, Package } from '../../../src/config/cluster.js';
-import { effectivePriority } from '../../../src/core/health/priority.js';
+import { effectivePriority } from '../../../src/core/health/checks/priority.js';
 import { whyPrioritiesUndoMove } from '../../../src/core/placement/failback.js';
 import { packagePrioritiesStatus } from '../../../src/core/placement/priorities.js';
 import { updatePackageAlarms } from '../../../src/core/placement/report.js';

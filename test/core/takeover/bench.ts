@@ -7,7 +7,7 @@ import { KEY_ID, throwingCipher } from '../../no-cipher.js';
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../src/core/action.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
-import type { NicHealthVerdict } from '../../../src/core/health/nic-state.js';
+import type { NicHealthVerdict } from '../../../src/core/health/interfaces/nic-state.js';
 import type { Input, Ms } from '../../../src/core/input.js';
 import type { HealthReason, JournalEntry, NicHealth } from '../../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';

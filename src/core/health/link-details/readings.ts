@@ -6,7 +6,7 @@ import { isMovableAddress } from '../../movable-address.js';
 import { retainEntries } from '../../removed-names.js';
 import type { Ms } from '../../time.js';
 import { CANDIDATES_MAX, type SharedLinkDetails } from '../../wire/link-details-report.js';
-import { isTestingLinks } from '../link-facts.js';
+import { isTestingLinks } from '../quality/link-facts.js';
 import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { reportLinkDetailsSoon } from './reports.js';
 import { updateSpeedAlarms } from './speed-alarm.js';

@@ -5,7 +5,7 @@
 import type { Ms } from '../../time.js';
 import { decodeLinkDetailsReport, encodeLinkDetailsReport } from '../../wire/link-details-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import type { PeerState } from '../peer-state.js';
+import type { PeerState } from '../heartbeats/peer-state.js';
 import { countDroppedInput, type HealthContextWithoutActions } from '../state.js';
 
 const REPEAT_MAX_MS: Ms = 30_000;

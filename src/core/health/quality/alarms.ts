@@ -1,11 +1,11 @@
 /** Raises the alarms about loss and latency. They say where the fault is, what baton did, and what clients notice. */
 import { clearAlarm, raiseAlarm } from '../../journal.js';
 import type { LinkFaultStatus } from '../../link-status.js';
-import { bridgedNetConfig } from '../bridged.js';
-import { describeSwitchPort } from '../link-facts.js';
-import type { NetState, NicState } from '../nic-state.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import { describeSwitchPort } from './link-facts.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { hasTargetFault } from '../target-quality.js';
+import { hasTargetFault } from '../targets/target-quality.js';
 import { explainTable, type LocatedFault } from './faults.js';
 import { hasAddresses } from './load.js';
 import { limitsOf } from './matrix.js';

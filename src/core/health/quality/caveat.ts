@@ -1,6 +1,6 @@
 /** Gives the other parts of the health stage the result of the loss measurement. */
-import type { NicState } from '../nic-state.js';
-import type { PeerState } from '../peer-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
+import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthState } from '../state.js';
 
 /** Returns the qualifier for a NIC that is up, if it is blamed for loss. */

@@ -2,8 +2,8 @@
 import type { Ms } from '../../input.js';
 import { logEvent } from '../../journal.js';
 import type { LinkFaultStatus } from '../../link-status.js';
-import { findPeerKeyOrConfigMismatchAlarm } from '../foreign-heartbeats.js';
-import type { NetState } from '../nic-state.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../sessions/foreign-heartbeats.js';
+import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';
 import { receptions } from './access.js';
 import { explainTable } from './faults.js';

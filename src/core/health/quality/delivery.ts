@@ -7,12 +7,12 @@ import { memoizeByObject } from '../../computed-once.js';
 import type { Ms } from '../../input.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
-import { bridgedNetConfig } from '../bridged.js';
-import { buildConnectivityMatrix, receptionTimesInReport, type ConnectivityMatrix } from '../connectivity.js';
-import { configuredNicNames } from '../nic-index.js';
-import type { NetState } from '../nic-state.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import { buildConnectivityMatrix, receptionTimesInReport, type ConnectivityMatrix } from '../poller/connectivity.js';
+import { configuredNicNames } from '../interfaces/nic-index.js';
+import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContextWithoutActions } from '../state.js';
-import { fullPollIntervalMs, missedFramesThreshold, worstNetFrameLossRate } from '../window.js';
+import { fullPollIntervalMs, missedFramesThreshold, worstNetFrameLossRate } from '../poller/window.js';
 import { paceOf } from './pace.js';
 
 type Member = NetState['members'][number];

@@ -4,10 +4,10 @@
  */
 import { backOffDelayMs } from '../../back-off.js';
 import type { Ms } from '../../input.js';
-import { bridgedNetConfig } from '../bridged.js';
-import type { NetState, NicState } from '../nic-state.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
-import { setNicVerdict } from '../verdict.js';
+import { setNicVerdict } from '../interfaces/verdict.js';
 import { netQualityOf, nicQualityOf } from './access.js';
 import { caveatForLoss } from './caveat.js';
 import {

@@ -2,7 +2,7 @@
 import { isMovableAddress } from '../../movable-address.js';
 import type { NicLoadLevel, NicLoadLevels } from '../../wire/link-probe.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { nicLoad } from '../link-facts.js';
+import { nicLoad } from './link-facts.js';
 import type { HealthContextWithoutActions } from '../state.js';
 
 /** This is well above the rate of a test's own probes with a standard MTU. */

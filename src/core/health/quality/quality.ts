@@ -10,9 +10,9 @@
  */
 import type { LinkQualityStatus } from '../../link-status.js';
 import { retainEntries } from '../../removed-names.js';
-import { bridgedNetConfig } from '../bridged.js';
-import type { NetState } from '../nic-state.js';
-import { enterFullPolling } from '../poller.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import type { NetState } from '../interfaces/nic-state.js';
+import { enterFullPolling } from '../poller/poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, qualityOf, receptions } from './access.js';
 import { updateLossAlarms, updatePathAlarms } from './alarms.js';

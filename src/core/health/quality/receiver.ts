@@ -8,9 +8,9 @@ import {
   type QualityReport,
 } from '../../wire/link-probe.js';
 import { readMac } from '../../wire/mac.js';
-import { acceptedKeys } from '../keys.js';
-import type { NicState } from '../nic-state.js';
-import { isReplayed, markReceived } from '../replay.js';
+import { acceptedKeys } from '../sessions/keys.js';
+import type { NicState } from '../interfaces/nic-state.js';
+import { isReplayed, markReceived } from '../sessions/replay.js';
 import { countDroppedInput, NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
 import { loadLevels, loadOnPath } from './load.js';

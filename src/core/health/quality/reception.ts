@@ -7,7 +7,7 @@
  */
 import type { Ms } from '../../input.js';
 import type { DelayLevel, LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
-import { emptyReplayWindow } from '../replay.js';
+import { emptyReplayWindow } from '../sessions/replay.js';
 import { NEVER } from '../state.js';
 import type { Pace } from './pace.js';
 import type { Reception, Sample } from './state.js';

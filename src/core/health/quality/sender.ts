@@ -8,11 +8,11 @@ import {
   type ProbeRate,
   type QualityReport,
 } from '../../wire/link-probe.js';
-import { bridgedNetConfig } from '../bridged.js';
-import { sendHeartbeat } from '../heartbeat-sender.js';
-import { keyForMulticast } from '../keys.js';
-import type { NetState, NicState } from '../nic-state.js';
-import { heartbeatPathKey } from '../path.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import { sendHeartbeat } from '../heartbeats/heartbeat-sender.js';
+import { keyForMulticast } from '../sessions/keys.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
+import { heartbeatPathKey } from '../heartbeats/path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
 import { loadLevels } from './load.js';

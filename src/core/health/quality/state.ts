@@ -3,7 +3,7 @@ import type { Hold } from '../../avoidance.js';
 import type { Ms } from '../../input.js';
 import type { LinkFaultStatus, SwitchPort } from '../../link-status.js';
 import type { PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
-import type { ReplayWindow } from '../peer-state.js';
+import type { ReplayWindow } from '../heartbeats/peer-state.js';
 
 /** The probes that were due from one NIC in a short period, which begins at `at`. */
 export interface Sample extends Tally {

@@ -2,9 +2,9 @@
 import type { Ms } from '../../input.js';
 import type { PathQualityStatus, PathState } from '../../link-status.js';
 import type { PathMeasurement, Tally } from '../../wire/link-probe.js';
-import type { NetState } from '../nic-state.js';
+import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContextWithoutActions } from '../state.js';
-import { measureTargetPaths } from '../target-quality.js';
+import { measureTargetPaths } from '../targets/target-quality.js';
 import { surveyDeliveries, type Deliveries, type Delivery } from './delivery.js';
 import { buildLossMatrix, limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';

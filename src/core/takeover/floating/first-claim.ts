@@ -12,7 +12,7 @@
 import type { DecisionInputs } from '../../equality.js';
 import { findPackage } from '../../lookup.js';
 import { isRoutedNet } from '../../routed.js';
-import { buildAddressProbeFrame } from '../../health/target-frames.js';
+import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import type { OperatorRequest } from '../../request.js';
 import type { NodeEnvironment } from '../../environment.js';

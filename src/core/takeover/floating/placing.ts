@@ -13,7 +13,7 @@ import { labelOnInterface } from '../../address-label.js';
 import type { ErrorCode } from '../../cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import { memoizeByObject } from '../../computed-once.js';
-import { configuredNicNames } from '../../health/nic-index.js';
+import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { isRoutedNet } from '../../routed.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';

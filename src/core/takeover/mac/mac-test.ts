@@ -12,7 +12,7 @@
  * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
  */
 import type { Cause } from '../../cause.js';
-import { isLinkLocal, ownSenderAddress, unownedSenderAddress } from '../../health/target-frames.js';
+import { isLinkLocal, ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
 import { arpProbe, arpRequest } from '../../wire/arp.js';
 import { ipFamily, linkLocalAddressOfMac } from '../../wire/ip.js';
 import { readMac } from '../../wire/mac.js';

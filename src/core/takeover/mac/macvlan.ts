@@ -12,7 +12,7 @@
  */
 import type { KernelNetworkChange } from '../../action.js';
 import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
-import { hasConfiguredNic, configuredNicNames } from '../../health/nic-index.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../back-off.js';

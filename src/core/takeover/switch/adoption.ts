@@ -5,7 +5,7 @@
  */
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import { hasConfiguredNic } from '../../health/nic-index.js';
+import { hasConfiguredNic } from '../../health/interfaces/nic-index.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import type { SavedNetState } from '../earlier-run.js';

@@ -11,10 +11,10 @@
  * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
  * interrupted, leave a failed interface, repair, learn.
  */
-import { failbackHeldUntil } from '../../health/verdict.js';
+import { failbackHeldUntil } from '../../health/interfaces/verdict.js';
 import type { Cause } from '../../cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import type { NicHealthVerdict } from '../../health/nic-state.js';
+import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Input, Ms } from '../../input.js';
 import { isLinkProbeFrame } from '../../wire/link-probe.js';
 import { isRoutedNet } from '../../routed.js';

@@ -15,7 +15,7 @@
  * completed or undone.
  */
 import type { KernelNetworkChange } from '../../action.js';
-import { describeNicHealth } from '../../health/verdict.js';
+import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import { derivePlaceholderMac } from '../../wire/mac.js';
 import type { Ms } from '../../input.js';

@@ -5,9 +5,9 @@
  * unproven and suspect never cause a move.
  */
 import type { Cause } from '../../cause.js';
-import { describeNicHealth, failbackHeldUntil } from '../../health/verdict.js';
+import { describeNicHealth, failbackHeldUntil } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import type { NicHealthVerdict } from '../../health/nic-state.js';
+import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { TakeoverContext } from '../context.js';

@@ -1,7 +1,7 @@
 /** Handles an operator's requests about interface failover: a manual switch to another interface, a lock, and an unlock. */
 import type { Cause } from '../../cause.js';
-import { describeNicHealth } from '../../health/verdict.js';
-import { hasConfiguredNic, configuredNicNames } from '../../health/nic-index.js';
+import { describeNicHealth } from '../../health/interfaces/verdict.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { Ms } from '../../input.js';
 import { isClusterRequest } from '../../request-fields.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';

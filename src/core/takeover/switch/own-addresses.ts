@@ -4,7 +4,7 @@
  */
 import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../computed-once.js';
-import { buildAddressProbeFrame } from '../../health/target-frames.js';
+import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import { isRoutedNet } from '../../routed.js';
 import { ipFamily } from '../../wire/ip.js';

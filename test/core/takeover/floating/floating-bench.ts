@@ -5,7 +5,7 @@
  */
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Cluster, Package } from '../../../../src/config/cluster.js';
-import type { NicHealthVerdict } from '../../../../src/core/health/nic-state.js';
+import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
 import type { GateOutcome, Input, Ms } from '../../../../src/core/input.js';
 import type { ClusterState, StateVersion } from '../../../../src/core/membership/cluster-state.js';
 import { formatIp } from '../../../../src/core/wire/ip.js';

@@ -1,0 +1,221 @@
+/**
+ * Decides from the collected evidence whether each NIC is up, suspect or down. It evaluates all NICs of a network while
+ * they are tested at the fast rate (full polling), and the recovering NICs that are waiting for their up delay.
+ */
+import type { Cause } from '../../cause.js';
+import type { Net } from '../../../config/cluster.js';
+import type { Ms } from '../../input.js';
+import type { DownReason, NicUpCaveat } from '../../status.js';
+import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
+import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
+import {
+  buildConnectivityMatrix,
+  LATE_POLL_TOLERANCE_FRACTION,
+  type ConnectivityMatrix,
+} from '../poller/connectivity.js';
+import { caveatForLoss } from '../quality/caveat.js';
+import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
+import { diagnoseRoutedNic } from './routed-diagnosis.js';
+import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import type { NetState, NicState } from './nic-state.js';
+import {
+  hasAnsweringPingTarget,
+  isAwaitingFirstTargetReply,
+  isAwaitingTargetRequests,
+  pingTargetEvidence,
+} from '../targets/target.js';
+import { setNicVerdict } from './verdict.js';
+import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from '../poller/window.js';
+
+const LINK_REASONS = { down: 'carrier', admin: 'admin', missing: 'missing' } as const;
+
+const FAILURE_FINDINGS: NicFinding[] = ['silent', 'deaf', 'mute', 'unreachable'];
+
+/**
+ * Handles a link change. A lost link marks the NIC down immediately, and a restored link starts the up delay. Returns
+ * whether the verdict changed.
+ */
+export function evaluateLinkChange(context: HealthContext, nic: NicState): boolean {
+  const { env } = context;
+  const net = bridgedNetConfig(env, nic.net);
+  const { link } = nic;
+  if (link === 'unseen') return false;
+  if (link !== 'up') return setNicVerdict(context, net, nic, 'down', LINK_REASONS[link], LINK_REASONS[link], { link });
+  // The first observation of a NIC is not a recovery, so it needs no up delay.
+  if (nic.waitingSince === NEVER && nic.verdict.health === 'suspect')
+    return setNicVerdict(context, net, nic, 'up', 'unproven', 'observed', { link });
+  return startWaiting(context, net, nic, 'carrier-returned', { link });
+}
+
+function startWaiting(
+  context: HealthContext,
+  net: Net,
+  nic: NicState,
+  cause: Cause,
+  evidence: Record<string, unknown>,
+): boolean {
+  const { state, now } = context;
+  nic.waitingSince = now;
+  state.nets[nic.net]!.unsettled = true;
+  return setNicVerdict(context, net, nic, 'suspect', 'waiting', cause, evidence);
+}
+
+/**
+ * Evaluates every NIC with carrier over the window that ends now. Returns whether any NIC is still suspect or its
+ * verdict changed.
+ */
+export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): boolean {
+  const { env, state, now } = context;
+  if (bridgedNetConfig(env, net.name).routed) return evaluateRoutedNic(context, net);
+  const frames = missedFramesThreshold(env, worstNetFrameLossRate(context, net));
+  const hearing = buildConnectivityMatrix(context, net, frames);
+  const windowMs = frames * fullPollIntervalMs(env);
+  let isUnsettled = false;
+  for (const nic of nicsWithCarrier(state, net)) {
+    const evidence = {
+      nic: nic.key,
+      hearing,
+      target: pingTargetEvidence(context, net, nic),
+      proven: nic.proven,
+      wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(env),
+    };
+    isUnsettled ||=
+      evidence.target === 'undecided' && (isAwaitingFirstTargetReply(nic, now) || isAwaitingTargetRequests(nic, now));
+    const reachability = summarizeReachability(evidence);
+    const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
+    isUnsettled =
+      applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
+  }
+  return isUnsettled;
+}
+
+/** Evaluates this node's only NIC on a routed network. Returns whether it is still undecided or its verdict changed. */
+export function evaluateRoutedNic(context: HealthContext, net: NetState): boolean {
+  const [nic] = nicsWithCarrier(context.state, net);
+  if (nic === undefined) return false;
+  const finding = diagnoseRoutedNic(context, net, nic);
+  return finding === 'undecided' || applyFinding(context, nic, finding, { targets: Object.keys(nic.targets) });
+}
+
+/**
+ * Leaves a NIC's health unchanged until every pair of NICs has been observed for a whole measurement window, because
+ * contrary evidence may still arrive. Frames in both directions, however, are enough to prove that a NIC works.
+ */
+function deferUntilWindowComplete(
+  net: NetState,
+  nic: NicState,
+  hearing: ConnectivityMatrix,
+  reachability: NicReachability,
+  finding: NicFinding,
+): NicFinding {
+  if (finding === 'undecided' || FAILURE_FINDINGS.includes(finding)) return finding;
+  const { health, reason } = nic.verdict;
+  const plain = health === 'suspect' || (health === 'up' && (reason === undefined || reason === 'unproven'));
+  const isBidirectional = reachability.hears.length > 0 && reachability.heardBy.length > 0;
+  if (finding === 'up' && (plain || (health === 'down' && isBidirectional))) return 'up';
+  const open = net.members.some(({ key }) => key !== nic.key && hearing.relation(nic.key, key) === 'undecided');
+  return open ? 'undecided' : finding;
+}
+
+function applyFinding(
+  context: HealthContext,
+  nic: NicState,
+  finding: NicFinding,
+  evidence: Record<string, unknown>,
+): boolean {
+  const { env, now } = context;
+  const net = bridgedNetConfig(env, nic.net);
+  const { health, reason } = nic.verdict;
+  switch (finding) {
+    case 'undecided':
+      return health === 'suspect' && reason === 'missed';
+    case 'silent':
+    case 'deaf':
+    case 'mute':
+    case 'unreachable':
+      if (shouldMarkDown(context, net, nic, finding))
+        return setNicVerdict(context, net, nic, 'down', finding, finding, evidence);
+      return (
+        markWorking(context, net, nic, finding, evidence) ||
+        isAwaitingRxCounterUpdate(nic, env.cluster.timing.pollMs, now)
+      );
+    case 'split':
+    case 'one-way':
+    case 'isolated':
+    case 'unproven':
+      return markWorking(context, net, nic, finding, evidence);
+    case 'up':
+      return markWorking(context, net, nic, undefined, evidence);
+  }
+}
+
+/**
+ * Returns whether a diagnosis marks the NIC down. If failure detection is set to `inout`, that happens only if the NIC
+ * neither sends nor receives and its receive counter has stalled. Other faults are then only reported.
+ */
+function shouldMarkDown(
+  { env, now }: HealthContextWithoutActions,
+  net: Net,
+  nic: NicState,
+  reason: DownReason,
+): boolean {
+  if (net.failureDetection === 'inonly_or_inout') return true;
+  return reason === 'silent' && isRxCounterStalled(nic, env.cluster.timing.pollMs, now);
+}
+
+/** Handles a finding that does not mark the NIC down. A NIC that was down must first wait for its up delay. */
+function markWorking(
+  context: HealthContext,
+  net: Net,
+  nic: NicState,
+  note: NicUpCaveat | DownReason | undefined,
+  evidence: Record<string, unknown>,
+): boolean {
+  const { health, reason } = nic.verdict;
+  const cause = note ?? 'heard';
+  if (health === 'down') return startWaiting(context, net, nic, cause, evidence);
+  if (health === 'suspect' && reason === 'waiting') return false;
+  return setNicVerdict(context, net, nic, 'up', note ?? caveatForLoss(context.state, nic), cause, evidence);
+}
+
+/** Marks the NICs up that have received frames for `upDelay`. Returns whether any verdict changed. */
+export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): boolean {
+  const { env, state, now } = context;
+  const { upDelayMs, routed } = bridgedNetConfig(env, net.name);
+  const { pollMs } = env.cluster.timing;
+  let changed = false;
+  let waiting = false;
+  for (const nic of nicsWithCarrier(state, net)) {
+    const { health, reason } = nic.verdict;
+    if (health !== 'suspect' || reason !== 'waiting') continue;
+    const receives = nic.proven && now - nic.heardAnyAt < 5 * pollMs;
+    const since = receives ? Math.max(nic.waitingSince, nic.receivingSince) : aloneSince(context, net, nic, pollMs);
+    if (now - since < upDelayMs) {
+      waiting = true;
+      continue;
+    }
+    // A NIC that is alone on its network receives no test frames from other NICs, but a ping target that answers proves
+    // just as well that it works.
+    const needsNoProof = routed === true && targetsOnBridgedNet(env, env.self.name, net.name).length === 0;
+    const note =
+      receives || needsNoProof || hasAnsweringPingTarget(env, nic, now)
+        ? caveatForLoss(context.state, nic)
+        : 'unproven';
+    const evidence = { receivingForMs: now - since, upDelayMs };
+    changed =
+      setNicVerdict(context, bridgedNetConfig(env, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;
+  }
+  net.unsettled = waiting;
+  return changed;
+}
+
+/**
+ * Returns since when a recovering NIC has been waiting with no other NIC that could send it test frames, or `now` if
+ * there is one. Without one, only the up delay can decide. Local NICs that have received no test frame do not count,
+ * because the network may be dropping them.
+ */
+function aloneSince({ state, now }: HealthContextWithoutActions, net: NetState, nic: NicState, pollMs: Ms): Ms {
+  const others = nicsWithCarrier(state, net).some((other) => other !== nic && other.proven);
+  const peers = Object.values(net.reports).some((report) => now - report.at < 5 * pollMs);
+  return others || peers ? now : nic.waitingSince;
+}

@@ -1,0 +1,219 @@
+/** Defines the health stage's state for this node's NICs and networks, as plain data. */
+import type { Hold } from '../../avoidance.js';
+import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
+import type { LagPort, Ms } from '../../input.js';
+import type { NicHealth, HealthReason } from '../../status.js';
+import type { StandbyFault } from '../../status-details.js';
+import type { TargetQuality } from '../targets/target-state.js';
+
+/** Identifies one NIC in the cluster, such as `alpha/eth0`. */
+export type NicKey = string;
+
+export type LinkState = 'unseen' | 'up' | 'down' | 'admin' | 'missing';
+
+export interface NicHealthVerdict {
+  health: NicHealth;
+  reason?: HealthReason;
+  since: Ms;
+  /**
+   * The health as a rank, where lower is better: 0 is up, 1 is up but has not yet received a test frame, 2 is up with a
+   * defect (one-way, isolated, split, lossy, small frames only, or a failure that is only reported), 3 is suspect and 4 is
+   * down.
+   */
+  rank: number;
+  /** The hold on failback to this NIC because it is flapping. */
+  flap?: Hold;
+  /**
+   * Set once the NIC has been left for its loss. Addresses do not fail back to it while it is `lossy`, nor during the
+   * hold that follows. `cleaner` lists the local NICs to which they should move now.
+   */
+  loss?: { state: 'lossy'; cleaner: string[] } | { state: 'held'; hold: Hold };
+}
+
+/** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
+export interface LossEstimate {
+  lossNow: number;
+  lossHeld: number;
+}
+
+/** The receiving NIC's record of the poll frames from one sender. */
+export interface PollReceptionFromSender extends LossEstimate {
+  at: Ms;
+  sequence: number;
+  round: number;
+}
+
+/**
+ * How soon an ARP request or neighbor solicitation for a ping target is needed: once a second, with the polls, to decide
+ * a suspicion, or to correct the target's ARP cache.
+ */
+export type RequestPace = 'idle' | 'steady' | 'urgent' | 'repair';
+
+/** The sender address of such a request. `target-requests.ts` describes the choices. */
+export type RequestSender = 'own' | 'none' | 'borrowed' | 'unowned';
+
+export interface PingTargetTracker extends LossEstimate {
+  /** The time of the first request to this ping target. */
+  since: Ms;
+  askedAt: Ms;
+  answeredAt: Ms;
+  /** The round-trip time of the latest timely reply. It is used only for status output. */
+  roundTripMs?: Ms;
+  /** The number of probes that have timed out since the last reply. */
+  missed: number;
+  /** Whether the target is probed by ARP or neighbor discovery, because the NIC has no address to ping from. */
+  byProbe: boolean;
+  /**
+   * Whether unanswered ARP or NDP probes count as evidence. They do not until one has been answered, because the
+   * network may drop them.
+   */
+  owesProbes: boolean;
+  /**
+   * Whether the target missed an echo request. It is then also probed by ARP or NDP until it answers one, because it
+   * may be configured to ignore pings.
+   */
+  shunsEchoes: boolean;
+  /** The time of the last request that was counted as missed. */
+  missedAt?: Ms;
+  /** The time and the sender address of the last ARP or NDP request. */
+  requestedAt?: Ms;
+  sender?: RequestSender;
+  /** Whether the target has answered a request from an address that no host has. */
+  answersUnowned?: true;
+  /** The last time at which a request was withheld although the target was answering. */
+  presumedAt?: Ms;
+  /** Whether the target has been silent for so long that it is asked only rarely. */
+  isDormant?: true;
+  /** Whether this NIC asks rarely, because the target answers a NIC that has an address. */
+  followsHolder?: true;
+  /** Whether the target has stopped answering that NIC since it last answered this one. */
+  isOutdated?: true;
+  /** The pace of the request that waits for the target's next reply to that NIC. */
+  waitingPace?: RequestPace;
+  /** Whether a ping has been answered, so that the kernel knows the target's MAC address, and since when it has asked. */
+  isResolved?: true;
+  resolvingSince?: Ms;
+  isPingPending?: true;
+  /** The recent number of pings that the target ignored while it answered ARP or NDP. */
+  ignoredPings?: number;
+  /** After too many ignored pings, the end of the pause, and the number that must be answered after it. */
+  pingsRestUntil?: Ms;
+  pingsOwed?: number;
+  /** During a loss test, whether the latest request of each kind was answered, and when any last was. */
+  witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
+  /** The measurement of loss and round-trip time. It is absent before the first request. */
+  quality?: TargetQuality;
+}
+
+export interface NicState {
+  nic: string;
+  key: NicKey;
+  net: string;
+  role: 'primary' | 'standby';
+  link: LinkState;
+  /** The latest link state from baton's direct polling of the carrier, which is more current than netlink notifications. */
+  polled: 'unknown' | 'up' | 'down' | 'admin';
+  /** The link state in the latest netlink observation. */
+  observed: 'unknown' | 'up' | 'down' | 'admin';
+  ifindex: number;
+  /** Whether the NIC has received a poll frame since its carrier last came up. */
+  proven: boolean;
+  /** The start of the evidence window. Silence before this time proves nothing. */
+  windowFrom: Ms;
+  /** The time since which frames have arrived without a long pause. */
+  receivingSince: Ms;
+  heardAnyAt: Ms;
+  /** The time at which the NIC stopped being down. It counts as up once it has received frames for `upDelay`. */
+  waitingSince: Ms;
+  sequence: number;
+  round: number;
+  /**
+   * The last test frame that the NIC sent, both as text with one character per byte and decoded. The decoded form omits
+   * the connectivity rows and the list of peer sessions.
+   */
+  sent: { text: string; poll: PollFrame } | null;
+  hears: Record<NicKey, PollReceptionFromSender>;
+  /**
+   * The numbers of test frames received and lost, used only for status output (`NicStatus.polls`). They are absent in
+   * state that an older version recorded.
+   */
+  polls?: { heard: number; lost: number };
+  /** The time at which each sender's next test frame is overdue, during normal, slow polling (light polling). */
+  expects: Record<NicKey, Ms>;
+  targets: Record<string, PingTargetTracker>;
+  /** The times of the latest rate-limited requests to the ping targets, and of the next one at the idle pace. */
+  targetRequests?: { sentAt: Ms[]; idleDueAt: Ms };
+  rxPackets: number;
+  txPackets: number;
+  rxLinkLocal: number;
+  /** The time of the last reading in which the receive counter had risen, not counting link-local multicast frames. */
+  movedAt: Ms;
+  /**
+   * The interval at which the NIC updates its receive counter. It is absent if the counter appears to update
+   * immediately.
+   */
+  countPauseMs?: Ms;
+  /** The time since which frames have been received without the receive counter rising. */
+  uncountedSince?: Ms;
+  /** The times at which the NIC went down within `flapWindow`. */
+  downs: Ms[];
+  verdict: NicHealthVerdict;
+  readiness: StandbyFault[];
+  /** The time at which the carrier last came up. */
+  linkAt?: Ms;
+  /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */
+  ports: LagPort[] | null;
+}
+
+/** The latest connectivity report from a NIC of another node. */
+export interface PeerNicReport {
+  at: Ms;
+  target: PingTargetState;
+  lossPermille: number;
+  /**
+   * The reported connectivity entries with their arrival times, newest first. Older entries remain valid for the NICs
+   * that newer reports had no room to list.
+   */
+  words: { at: Ms; heard: readonly ConnectivityEntry[] }[];
+}
+
+export interface NetState {
+  name: string;
+  /** The local NICs on this network in configuration order, with the primary first. */
+  nics: string[];
+  /** All NICs on this network, across all nodes. */
+  members: { node: string; nic: string; key: NicKey }[];
+  polling: 'light' | 'full';
+  poller: string;
+  /** The time until which all NICs are tested at the fast rate (full polling) because this node suspects a fault. */
+  doubtUntil: Ms;
+  /** The time until which all NICs are tested at the fast rate (full polling) because a peer has asked for it. */
+  askedUntil: Ms;
+  /**
+   * How long fast testing (full polling) will last the next time that this node suspects a fault. It doubles while
+   * suspicions follow each other closely.
+   */
+  holdMs: Ms;
+  leftFullAt: Ms;
+  pollDueAt: Ms;
+  checkDueAt: Ms;
+  /**
+   * Whether the network must be evaluated although no fault is suspected, for example because a NIC is waiting for its
+   * up delay.
+   */
+  unsettled: boolean;
+  /** Whether a ping target has answered an ARP or NDP probe, which shows that the network lets such probes through. */
+  probesPass: boolean;
+  /** The MAC address of each ping target. It is absent until one is known. */
+  targetMacs?: Record<string, string>;
+  reports: Record<NicKey, PeerNicReport>;
+  /**
+   * The rate at which each peer was last seen sending test frames: `light` is the normal, slow rate, and `full` the
+   * fast rate. A peer at the slow rate is not expected to send at the fast one.
+   */
+  peers: Record<string, 'light' | 'full'>;
+  /** The latest unbroken run of each NIC's multicast poll frames that this node has sent or received. */
+  multicasts?: Record<NicKey, { since: Ms; at: Ms }>;
+  /** The end of the full polling that an operator has asked for. */
+  testedUntil?: Ms;
+}

@@ -1,0 +1,95 @@
+/**
+ * Raises an alarm if this node can no longer reach other subnets. That is the case if a default route has disappeared
+ * from all NICs, or if the gateways of all remaining ones are ping targets that answer no NIC. The cause may be
+ * intentional or beyond repair from here, but remote clients are cut off either way. A route that is already missing
+ * when the daemon starts is assumed to be intentional.
+ */
+import type { Ms, NicObservation, Route } from '../../input.js';
+import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { targetsOnBridgedNet } from '../poller/bridged.js';
+import { findMissingRoutes } from './client-routes.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { isTargetAnswering } from '../targets/target.js';
+import type { HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
+
+/**
+ * The delay before the alarm, by which time an interface failover has finished and the routes lost with a link are
+ * restored.
+ */
+const ALARM_AFTER_MS: Ms = 5000;
+const MAIN_TABLE = 254;
+const UNICAST = 1;
+
+interface DefaultRoute {
+  /** The address family and routing table, each combination of which has its own default routes. */
+  key: string;
+  nic: string;
+  gateway: string | undefined;
+}
+
+const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
+  routes.filter(isDefault).map(({ family, table, gateway, nextHops }) => {
+    const ownHop = nextHops?.find((hop) => hop.nic === nic);
+    return { key: `${family} ${table}`, nic, gateway: gateway ?? ownHop?.gateway };
+  }),
+);
+
+function isDefault({ destination, type }: Route): boolean {
+  return type === UNICAST && (destination === '0.0.0.0/0' || destination === '::/0');
+}
+
+/** Checks the default routes. It is called on every poll. */
+export function updateDefaultRouteAlarms(context: HealthContext): void {
+  const { env, state } = context;
+  const found: Record<string, DefaultRoute[]> = {};
+  for (const nic in env.host)
+    for (const route of defaultRoutesOver(env.host[nic]!)) (found[route.key] ??= []).push(route);
+  for (const key in found) state.waysOut[key] ??= { via: [], since: null };
+  for (const key in state.waysOut) review(context, key, found[key] ?? []);
+  const missing = findMissingRoutes(
+    context,
+    (family) =>
+      state.otherDefaultRoutes?.includes(family) === true ||
+      Object.keys(found).some((key) => key.startsWith(`${family} `)),
+  );
+  if (missing.length > 0) state.missingRoutes = missing;
+  else if (state.missingRoutes) delete state.missingRoutes;
+}
+
+const MAIN_TABLE_ALARMS = { 4: `no-way-out 4 ${MAIN_TABLE}`, 6: `no-way-out 6 ${MAIN_TABLE}` };
+
+export function hasLostDefaultRoute({ alarms }: HealthState, family: 4 | 6): boolean {
+  return MAIN_TABLE_ALARMS[family] in alarms;
+}
+
+function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {
+  const { state, now } = context;
+  const known = state.waysOut[key]!;
+  if (routes.length > 0) known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
+  if (routes.length > 0) known.nics = routes.map(({ nic }) => nic);
+  const isLost = routes.length === 0;
+  const mayWork = !isLost && !routes.every((route) => isGatewaySilent(context, route));
+  known.since = mayWork ? null : (known.since ?? now);
+  const about = `no-way-out ${key}`;
+  if (known.since === null) return clearAlarm(context, about);
+  if (now - known.since < ALARM_AFTER_MS) return;
+  const [family, table] = key.split(' ').map(Number) as [number, number];
+  const { via } = known;
+  raiseAlarm(context, about, 'no-way-out', {
+    address: via[0],
+    family,
+    via,
+    isLost,
+    ...(table !== MAIN_TABLE && { table }),
+  });
+}
+
+/** Returns whether the route's gateway is a ping target that answers none of the local NICs with carrier. */
+function isGatewaySilent({ env, state }: HealthContextWithoutActions, { nic, gateway }: DefaultRoute): boolean {
+  const net = state.nics[nic] && state.nets[state.nics[nic].net];
+  if (!net || !targetsOnBridgedNet(env, env.self.name, net.name).some(({ address }) => address === gateway))
+    return false;
+  const withCarrier = net.nics.flatMap((name) => (state.nics[name]!.link === 'up' ? state.nics[name]! : []));
+  const asked = withCarrier.flatMap(({ targets }) => targets[gateway ?? ''] ?? []);
+  return withCarrier.length > 0 && !asked.some((target) => isTargetAnswering(env, target));
+}

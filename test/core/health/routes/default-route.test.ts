@@ -1,0 +1,70 @@
+import { describe, expect, it } from 'vitest';
+import type { Action } from '../../../../src/core/action.js';
+import { initialState } from '../../../../src/core/health/initial-state.js';
+import { updateDefaultRouteAlarms } from '../../../../src/core/health/routes/default-route.js';
+import type { Ms, Route } from '../../../../src/core/input.js';
+import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
+
+/** Creates a node with IPv4 and IPv6 default routes through eth0, which are checked every second. */
+function node(targets: string[] = []) {
+  const env = makeBenchWorld(makeBenchCluster({ targets }));
+  const kernel = makeTypicalKernel();
+  const state = initialState(env, 0);
+  for (const nic of Object.values(state.nics)) nic.link = 'up';
+  const out: Action[] = [];
+  let now: Ms = 0;
+  const pass = (ms: Ms): string[] => {
+    recordHostObservation(env, kernel.observeHost(['eth0', 'eth1']));
+    for (const until = now + ms; now < until; now += 1000) updateDefaultRouteAlarms({ env, state, now, out });
+    return Object.values(state.alarms).map(({ text }) => text);
+  };
+  const remove = (goes: (route: Route) => boolean): Route[] => {
+    const gone = kernel.routes.filter(goes);
+    for (const route of gone) kernel.routes.splice(kernel.routes.indexOf(route), 1);
+    return gone;
+  };
+  return { state, kernel, pass, remove };
+}
+
+const GONE = 'has disappeared from all interfaces that baton manages. If you removed it on purpose, restart batond';
+
+describe('default route monitoring', () => {
+  it('an alarm is raised once the default route has been missing for five seconds, and clears when the route returns', () => {
+    const { kernel, pass, remove } = node();
+    expect(pass(10_000)).toEqual([]);
+    const gone = remove(({ destination }) => destination === '0.0.0.0/0');
+    expect(pass(5000)).toEqual([]);
+    expect(pass(1000)).toEqual([
+      `this node cannot reach other subnets: the IPv4 default route via 10.77.0.254 ${GONE}`,
+    ]);
+    kernel.routes.push(...gone);
+    expect(pass(1000)).toEqual([]);
+  });
+
+  it('a missing default route is reported separately for each address family and routing table', () => {
+    const { kernel, pass, remove } = node();
+    kernel.routes.push({ ...kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!, table: 77 });
+    pass(1000);
+    remove(({ destination, table }) => destination === '::/0' || table === 77);
+    expect(pass(6000)).toHaveLength(2);
+  });
+
+  it('no alarm is raised for a default route that never existed', () => {
+    const { pass, remove } = node();
+    remove(({ destination }) => destination.endsWith('/0'));
+    expect(pass(10_000)).toEqual([]);
+  });
+
+  it.each([
+    ['answers', 0, 0],
+    ['has missed more than a poll or two', 20, 1],
+  ])(
+    'a default gateway that is also a ping target raises an alarm only if it stops answering (it %s)',
+    (_, missed, alarms) => {
+      const { state, pass } = node(['10.77.0.254']);
+      const asked = { since: 0, askedAt: 0, answeredAt: 0, missed, lossNow: 0, lossHeld: 0 };
+      state.nics['eth1']!.targets['10.77.0.254'] = { ...asked, byProbe: true, owesProbes: true, shunsEchoes: false };
+      expect(pass(6000)).toHaveLength(alarms);
+    },
+  );
+});
