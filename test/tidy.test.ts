@@ -139,11 +139,11 @@ describe('layers', () => {
         'address-label.ts',
         'arbiter-location.ts',
         'routed.ts',
-        'membership/lease-duration.ts',
+        'membership/leases/lease-duration.ts',
         'wire/macvlan.ts',
       ],
     ],
-    ['src/core/membership/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
+    ['src/core/membership/leases/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
     [
       'src/client/',
       [

@@ -4,7 +4,7 @@
  */
 import { configuredArbiter } from '../../src/config/model/arbiter.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
+import type { ArbiterAnswer } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { ArbiterAction } from './arbiter-port.js';
 
 export interface ArbiterClient {

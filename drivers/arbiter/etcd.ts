@@ -10,7 +10,7 @@ import type {
   ArbiterRecord,
   ArbiterRegisterRequest,
   ArbiterCompareAndSwapToken,
-} from '../../src/core/membership/arbiter-record.js';
+} from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { EtcdArbiterSettings } from './arbiter-port.js';
 import { EtcdGateway } from './etcd-gateway.js';
 import { parseArbiterRecord, serializeArbiterRecord, parseArbiterRecordTimestamp } from './record.js';

@@ -1,6 +1,10 @@
 /** Serializes the arbiter's record as one line of JSON, in the same format for every kind of arbiter store. */
-import type { ArbiterRecord } from '../../src/core/membership/arbiter-record.js';
-import { parseClusterState, parseStateVersion, parseVoter } from '../../src/core/membership/cluster-state.js';
+import type { ArbiterRecord } from '../../src/core/membership/arbiter/arbiter-record.js';
+import {
+  parseClusterState,
+  parseStateVersion,
+  parseVoter,
+} from '../../src/core/membership/replication/cluster-state.js';
 
 /**
  * Serializes the record. `writtenAt` is for human readers and for checking whether the record is still in use. The

@@ -9,7 +9,7 @@ import { closeSync, constants, fdatasyncSync, fstatSync, openSync, readFileSync 
 import { access, open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Input } from '../../src/core/input.js';
-import { TEST_WRITE_ID } from '../../src/core/membership/disk-test.js';
+import { TEST_WRITE_ID } from '../../src/core/membership/peers/disk-test.js';
 import {
   encodeNewSlotFile,
   planSlotWrite,

@@ -6,7 +6,7 @@ import type {
   ArbiterAnswer,
   ArbiterRequest,
   ArbiterRegisterResponse,
-} from '../../src/core/membership/arbiter-record.js';
+} from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { Ms } from '../../src/core/input.js';
 import { ETCD_PORT, type ArbiterCall, type ArbiterReply } from './arbiter.js';
 import type { Host } from './host.js';

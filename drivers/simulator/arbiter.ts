@@ -7,7 +7,7 @@ import type {
   ArbiterRegisterResponse,
   ArbiterRecord,
   ArbiterRegisterRequest,
-} from '../../src/core/membership/arbiter-record.js';
+} from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';
 import type { Datagram } from './wire.js';

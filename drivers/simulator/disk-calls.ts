@@ -4,7 +4,7 @@
  * the daemon.
  */
 import type { Ms } from '../../src/core/input.js';
-import type { ArbiterAnswer, ArbiterRequest, DiskRequest } from '../../src/core/membership/arbiter-record.js';
+import type { ArbiterAnswer, ArbiterRequest, DiskRequest } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { ArbiterConnection } from './arbiter-calls.js';
 import type { Host } from './host.js';
 import type { SharedDisk } from './shared-disk.js';

@@ -17,7 +17,7 @@ import type { Package, Timing } from '../../src/config/cluster.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
 import { decodePathTestFrame, PATH_TEST_IP } from '../../src/core/wire/path-test.js';
-import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
+import type { ArbiterAnswer } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { NicCounters, Input, Ms } from '../../src/core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../src/core/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../src/core/relay.js';

@@ -8,9 +8,9 @@ import type {
   ArbiterDiskBlock,
   DiskRequest,
   ArbiterDiskReadResult,
-} from '../../src/core/membership/arbiter-record.js';
-import { newestVersionInBlocks } from '../../src/core/membership/disk-arbiter.js';
-import { compareVersions, type ClusterState } from '../../src/core/membership/cluster-state.js';
+} from '../../src/core/membership/arbiter/arbiter-record.js';
+import { newestVersionInBlocks } from '../../src/core/membership/arbiter/disk-arbiter.js';
+import { compareVersions, type ClusterState } from '../../src/core/membership/replication/cluster-state.js';
 import type { Ms } from '../../src/core/input.js';
 import type { Random } from './random.js';
 import type { SimulationEnvironment } from './wire.js';

@@ -2,7 +2,7 @@
  * Determines what is needed to switch from one configuration to another while the cluster runs.
  * docs/operating/changing-configuration.md has the same information as a table.
  */
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/lease-duration.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
 import type { ConfigChangeImpact } from '../core/revision.js';
 import { configuredArbiter } from './model/arbiter.js';
 import type { Cluster, Package, PackageResource } from './cluster.js';

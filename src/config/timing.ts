@@ -4,7 +4,7 @@
  */
 import type { Timing } from './cluster.js';
 import type { Ms } from '../core/input.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/lease-duration.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
 import { formatConfigDuration } from './values/duration.js';
 
 export type TimingProfile = 'default' | 'fast' | 'calm';

@@ -6,7 +6,7 @@
 import type { Cause } from './cause.js';
 import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
-import type { ArbiterRequest } from './membership/arbiter-record.js';
+import type { ArbiterRequest } from './membership/arbiter/arbiter-record.js';
 import type { JournalEntry } from './status.js';
 import type { ProbeAction } from './probe-io.js';
 import type { DrainAction, GateRelay } from './relay.js';

@@ -7,7 +7,7 @@ import type { Cluster, ClusterNode } from '../config/cluster.js';
 import type { HeartbeatPart } from './wire/part.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { Ms, NicObservation } from './input.js';
-import type { StateVersion } from './membership/cluster-state.js';
+import type { StateVersion } from './membership/replication/cluster-state.js';
 import type { RunningConfig } from './revision.js';
 import type { Wording } from './wording.js';
 

@@ -9,7 +9,7 @@
  */
 import type { Cluster, PackageProgram } from '../config/cluster.js';
 import type { LinksReadInput } from './link-reading.js';
-import type { ArbiterAnswer } from './membership/arbiter-record.js';
+import type { ArbiterAnswer } from './membership/arbiter/arbiter-record.js';
 import type { ProbeInput } from './probe-io.js';
 import type { RelayInput } from './relay.js';
 import type { OperatorRequest } from './request.js';

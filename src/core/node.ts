@@ -26,7 +26,7 @@ import { nextRandom } from './random.js';
 import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
-import { isNetStranded } from './membership/stranded-nets.js';
+import { isNetStranded } from './membership/peers/stranded-nets.js';
 import { packageChecksStatus } from './placement/check-results.js';
 import { clientNetsByPackage } from './client-nets.js';
 import { packagePrioritiesStatus } from './placement/priorities.js';

@@ -16,11 +16,11 @@ import {
 import type { Arbiter, Cluster } from '../config/cluster.js';
 import { readClusterKeys } from '../config/key.js';
 import type { TieBreakerAddress } from '../config/values/tie-breaker-address.js';
-import type { ArbiterRecord } from '../core/membership/arbiter-record.js';
+import type { ArbiterRecord } from '../core/membership/arbiter/arbiter-record.js';
 import type { Ms } from '../core/input.js';
-import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter.js';
-import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/disk-arbiter.js';
-import { ARBITER_VOTER_NAME } from '../core/membership/cluster-state.js';
+import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter/arbiter.js';
+import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/arbiter/disk-arbiter.js';
+import { ARBITER_VOTER_NAME } from '../core/membership/replication/cluster-state.js';
 
 /** The data found in one arbiter location, which is a tie-breaker, an etcd key or a disk. */
 export interface DataFoundInArbiter {

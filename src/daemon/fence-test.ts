@@ -2,7 +2,7 @@
 import { readMetadata } from '../../drivers/agent/metadata.js';
 import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
 import type { Cluster, FenceAgent } from '../config/cluster.js';
-import { fenceAgentName, fenceAgentPath, buildFenceAgentRun } from '../core/membership/fence-agent.js';
+import { fenceAgentName, fenceAgentPath, buildFenceAgentRun } from '../core/membership/fencing/fence-agent.js';
 import { fenceAgentTraits } from '../host/quorum/fence-traits.js';
 
 export interface FenceTestResult {

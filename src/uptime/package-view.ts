@@ -3,7 +3,7 @@ import type { AlarmName } from '../core/cause.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
-import { compareVersions, type Placement, type StateVersion } from '../core/membership/cluster-state.js';
+import { compareVersions, type Placement, type StateVersion } from '../core/membership/replication/cluster-state.js';
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
 import type { LocalPackageState } from '../core/environment.js';

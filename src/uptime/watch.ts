@@ -13,7 +13,7 @@ import {
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
-import { formatStateVersion, type StateVersion } from '../core/membership/cluster-state.js';
+import { formatStateVersion, type StateVersion } from '../core/membership/replication/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../core/membership/member.js';
 import type { Node } from '../core/node.js';
 import { isSilentNodeAnswering } from '../core/reachability/silent-node.js';

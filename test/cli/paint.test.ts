@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { escapeControlCharacters } from '../../src/config/reading/characters.js';
-import type { OperatorOverrides } from '../../src/core/membership/cluster-state.js';
+import type { OperatorOverrides } from '../../src/core/membership/replication/cluster-state.js';
 import { findLock, withLock } from '../../src/core/placement/locks.js';
 import { lockedByText } from '../../src/core/takeover/switch/nic-selection.js';
 import { ansiColors, sanitizeForTerminal } from '../../src/render/text/colors.js';

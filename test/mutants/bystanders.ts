@@ -15,7 +15,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
     plants: 'a coordinator that passes its role on stays in office too',
     edits: [
       {
-        file: 'src/core/membership/role-transfer.ts',
+        file: 'src/core/membership/elections/role-transfer.ts',
         find: "  state.election = { role: 'follower' };\n",
         replace:
           "  enqueueWithoutWaitingForDisk(state, to, { kind: 'transfer', term, echo: { incarnation, sequence }, version: election.committed });\n  if (now > 0) return;\n",
@@ -28,7 +28,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
   {
     name: 'late-write-silences-voter',
     plants: 'a voter whose disk is slow does not acknowledge the coordinator',
-    edits: [{ file: 'src/core/membership/follower.ts', find: 'if (!isLate || ', replace: 'if (true || ' }],
+    edits: [{ file: 'src/core/membership/replication/follower.ts', find: 'if (!isLate || ', replace: 'if (true || ' }],
     caughtBy: ['S25'],
     aim: 'bystanders',
     seed: 1,
@@ -36,7 +36,9 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
   {
     name: 'hung-disk-deposes-active-node',
     plants: 'the active node gives up the role as soon as its disk hangs',
-    edits: [{ file: 'src/core/membership/stalled-disk.ts', find: 'if (!stored || ', replace: 'if (true || ' }],
+    edits: [
+      { file: 'src/core/membership/replication/stalled-disk.ts', find: 'if (!stored || ', replace: 'if (true || ' },
+    ],
     caughtBy: ['S25'],
     aim: 'bystanders',
     seed: 1,
@@ -46,7 +48,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
     plants: 'a standby that stops in order takes the quorum with it',
     edits: [
       {
-        file: 'src/core/membership/departing-voters.ts',
+        file: 'src/core/membership/voters/departing-voters.ts',
         find: 'if (departing.length === 0 || ',
         replace: 'if (true || ',
       },

@@ -9,7 +9,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'the coordinator switches to a quorum before its peer has promised not to lead alone',
     edits: [
       {
-        file: 'src/core/membership/quorum-switch.ts',
+        file: 'src/core/membership/voters/quorum-switch.ts',
         find: 'hasStoredVersion(election, node, version) && ',
         replace: '',
       },
@@ -23,7 +23,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'an address that is reassigned to another package is added there immediately',
     edits: [
       {
-        file: 'src/core/membership/lease-config.ts',
+        file: 'src/core/membership/leases/lease-config.ts',
         find: 'return (matchesLocalConfig(env, document) && document?.file?.barred) || NONE;',
         replace: 'return NONE;',
       },
@@ -181,7 +181,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node that returns alone with an older file makes it the next revision (rule F15)',
     edits: [
       {
-        file: 'src/core/membership/lease-config.ts',
+        file: 'src/core/membership/leases/lease-config.ts',
         find: '  if (hasOlderFile(env, document)) return withRevisionSuspended(document, adapted);\n',
         replace: '',
       },
@@ -195,7 +195,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node reports its packages by their positions in the old configuration',
     edits: [
       {
-        file: 'src/core/membership/heartbeat-header.ts',
+        file: 'src/core/membership/peers/heartbeat-header.ts',
         find: 'encodeHeartbeatHeader(standing, packageNames(env)),',
         replace: 'encodeHeartbeatHeader(standing, Object.keys(env.jobs)),',
       },
@@ -275,7 +275,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'the coordinator does not wait for a node that has announced a restart',
     edits: [
       {
-        file: 'src/core/membership/restart.ts',
+        file: 'src/core/membership/leases/restart.ts',
         find: 'latestPossibleLeaseExpiry(election, node) + OBSERVER_WAIT_MS',
         replace: 'latestPossibleLeaseExpiry(election, node)',
       },
@@ -289,7 +289,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'a restarting daemon keeps its gate open before the cluster has acknowledged the restart',
     edits: [
       {
-        file: 'src/core/membership/restart.ts',
+        file: 'src/core/membership/leases/restart.ts',
         find: '  if (restart?.until !== null || document?.restarts?.[env.self.name] !== env.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
         replace: '  if (restart?.until !== null || document === null || lease.end <= now) return;',
       },
@@ -303,7 +303,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'a restart counts as complete when the new daemon sends a heartbeat, regardless of the state of its gate',
     edits: [
       {
-        file: 'src/core/membership/restart.ts',
+        file: 'src/core/membership/leases/restart.ts',
         find: 'if (!peer?.standing || peer.incarnation === run) return false;',
         replace:
           "if (peer === undefined || peer.incarnation === run) return false;\n  if (peer.health === 'alive' || !peer.standing) return true;",

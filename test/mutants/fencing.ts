@@ -1,7 +1,7 @@
 /** Planted bugs in the timing of fencing. */
 import type { Mutant } from './mutant.js';
 
-const FENCING = 'src/core/membership/fencing.ts';
+const FENCING = 'src/core/membership/fencing/fencing.ts';
 
 export const FENCING_MUTANTS: readonly Mutant[] = [
   {

@@ -7,7 +7,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     plants: 'a node measures its lease from the arrival of the grant, instead of from when it sent its own reply',
     edits: [
       {
-        file: 'src/core/membership/lease.ts',
+        file: 'src/core/membership/leases/lease.ts',
         find: '  const end = sentAt + durationMs;',
         replace: '  const end = now + durationMs;',
       },
@@ -49,7 +49,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     plants: 'a node whose lease has expired keeps serving and renewing its gate until it is told to stop',
     edits: [
       {
-        file: 'src/core/membership/lease.ts',
+        file: 'src/core/membership/leases/lease.ts',
         find: '  return end > now ? end : null;',
         replace: '  return end > 0 ? Math.max(end, now + 500) : null;',
       },

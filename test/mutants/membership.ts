@@ -21,7 +21,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a node sends a message before the state that the message depends on is stored on disk',
     edits: [
       {
-        file: 'src/core/membership/outbox.ts',
+        file: 'src/core/membership/replication/outbox.ts',
         find: '  state.outbox.push({ after: state.storeId, to, message, again: isResend });',
         replace: '  state.outbox.push({ after: state.storedId, to, message, isResend });',
       },
@@ -35,7 +35,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a node without the latest cluster state can be elected coordinator',
     edits: [
       {
-        file: 'src/core/membership/election.ts',
+        file: 'src/core/membership/elections/election.ts',
         find: '  return compareVersions(version, clusterStateVersionInRecord(state.record)) >= 0;',
         replace: '  return version !== null || state !== null;',
       },
@@ -49,7 +49,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'the set of voters changes in one step, without a majority of the old voters',
     edits: [
       {
-        file: 'src/core/membership/voters.ts',
+        file: 'src/core/membership/voters/voters.ts',
         find: '{ ...document, voters, lentVoters }',
         replace: '{ ...document, voters: { next: voters.next }, lentVoters }',
       },
@@ -63,7 +63,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a new coordinator does not wait for the leases granted by its predecessor to expire',
     edits: [
       {
-        file: 'src/core/membership/election.ts',
+        file: 'src/core/membership/elections/election.ts',
         find: 'becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document));',
         replace: 'becomeCoordinator(context, Math.min(now, newest + maxLeaseExpiryMs(env, document)));',
       },
@@ -77,7 +77,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails over as soon as its active node stops responding, even if that node still has a lease',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: '  return now >= lostWithLeasesExpiredAt(env, state, election, node);',
         replace: '  return now >= nodeLostAt(env, state, election, node);',
       },
@@ -91,7 +91,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a coordinator grants full-length leases even if its own lease is about to expire',
     edits: [
       {
-        file: 'src/core/membership/coordinator.ts',
+        file: 'src/core/membership/replication/coordinator.ts',
         find: 'Math.min(leaseMs(timing), majorityLeaseEnd(env, state, election) - now)',
         replace: 'leaseMs(timing)',
       },
@@ -105,7 +105,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a package counts as released as soon as it begins to stop',
     edits: [
       {
-        file: 'src/core/membership/follower.ts',
+        file: 'src/core/membership/replication/follower.ts',
         find: '  return packageNames(env).filter((name) => env.jobs[name]?.held ?? true);',
         replace:
           "  return packageNames(env).filter((name) => (env.jobs[name]?.held ?? true) && env.jobs[name]?.state !== 'halting');",
@@ -120,7 +120,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a node serves a package before it knows that the placement is committed',
     edits: [
       {
-        file: 'src/core/membership/lease.ts',
+        file: 'src/core/membership/leases/lease.ts',
         find: 'const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;',
         replace: 'const isGranted = lease.term === durable.version.term;',
       },
@@ -134,7 +134,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a coordinator measures its lease from the arrival of a reply, instead of from when it sent the request',
     edits: [
       {
-        file: 'src/core/membership/coordinator.ts',
+        file: 'src/core/membership/replication/coordinator.ts',
         find: '  recordAck(election, voterKey({ name: node, storageId }), sentAt, version);',
         replace: '  recordAck(election, voterKey({ name: node, storageId }), now, version);',
       },
@@ -148,7 +148,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a node replies to the coordinator of an earlier term, which counts the reply',
     edits: [
       {
-        file: 'src/core/membership/follower.ts',
+        file: 'src/core/membership/replication/follower.ts',
         find: "    return enqueueMessage(state, node, {\n      kind: 'reply',\n      pre: true,\n      yes: false,\n      term: state.record.term,\n      storageId,\n      round: 0,\n      ageMs: 0,\n    });",
         replace:
           "    const [version, held] = [clusterStateVersionInRecord(state.durable), packagesWithAddressesOnHost(context.env)];\n    const own = nextMessageSequence(context);\n    return enqueueMessage(state, node, { kind: 'answer', term, echo: { incarnation, sequence }, sequence: own, storageId, version, held });",
@@ -163,7 +163,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'an arbiter that has lost its data still counts as the same voter',
     edits: [
       {
-        file: 'src/core/membership/arbiter.ts',
+        file: 'src/core/membership/arbiter/arbiter.ts',
         find: '  const storageId = randomHexWords(env, 4);\n',
         replace: "  const storageId = 'a'.repeat(32);\n",
       },
@@ -191,7 +191,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: "the arbiter's late acknowledgment counts from its arrival",
     edits: [
       {
-        file: 'src/core/membership/arbiter.ts',
+        file: 'src/core/membership/arbiter/arbiter.ts',
         find: 'isAckTooLateToServe(context, at) ? NEVER : at',
         replace: 'context.now',
       },
@@ -205,7 +205,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a node that is elected and acknowledged by one write ignores when the arbiter last answered a coordinator',
     edits: [
       {
-        file: 'src/core/membership/arbiter.ts',
+        file: 'src/core/membership/arbiter/arbiter.ts',
         find: 'arbiter.ackedWithVoteAt = at;',
         replace: '[arbiter.ackedWithVoteAt, election.votes[voter]] = [at, NEVER];',
       },
@@ -219,12 +219,12 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a coordinator resumes after a pause although the arbiter has elected another node',
     edits: [
       {
-        file: 'src/core/membership/arbiter-pause.ts',
+        file: 'src/core/membership/arbiter/arbiter-pause.ts',
         find: 'hasSuspendedOffice(context) ? arbiter.suspended!.election : null;',
         replace: 'arbiter.suspended?.election ?? null;',
       },
       {
-        file: 'src/core/membership/arbiter-pause.ts',
+        file: 'src/core/membership/arbiter/arbiter-pause.ts',
         find: 'election === null || !mayActAsCoordinator(context)',
         replace: 'election === null',
       },
@@ -238,7 +238,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a coordinator that cannot reach any client renews its lease with the arbiter at the normal rate',
     edits: [
       {
-        file: 'src/core/membership/arbiter-yield.ts',
+        file: 'src/core/membership/arbiter/arbiter-yield.ts',
         find: "  if (reach === 'well') return { counts: 'nodes'",
         replace: "  if (reach !== undefined) return { counts: 'nodes'",
       },
@@ -252,7 +252,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a voter that has lost its stored state returns as the same voter',
     edits: [
       {
-        file: 'src/core/membership/durable.ts',
+        file: 'src/core/membership/replication/durable.ts',
         find: '  state.record = { storageId: generateStorageId(env), term: 0,',
         replace:
           "  state.record = { storageId: (void generateStorageId, env.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
@@ -267,7 +267,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a change to the set of voters never completes',
     edits: [
       {
-        file: 'src/core/membership/voters.ts',
+        file: 'src/core/membership/voters/voters.ts',
         find: '  if (document?.voters.previous === undefined || clusterStateIfChangeable',
         replace:
           '  if (document?.voters.previous === undefined || document.version.revision > 0 || clusterStateIfChangeable',
@@ -282,7 +282,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'voters are compared by name only, so a node with a new storage ID never gets a vote',
     edits: [
       {
-        file: 'src/core/membership/voters.ts',
+        file: 'src/core/membership/voters/voters.ts',
         find: '  return voters.map(voterKey).sort().join(',
         replace: '  return voterNames(voters).sort().join(',
       },
@@ -296,7 +296,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'with `quorum: none`, poll frames do not count as a sign that the other node is alive',
     edits: [
       {
-        file: 'src/core/membership/solo.ts',
+        file: 'src/core/membership/without-quorum/solo.ts',
         find: '  if (!isAliveWithoutHeartbeats(env, health, name, now) || ',
         replace: "  if (!isAliveWithoutHeartbeats(env, health, name, now) || name !== '' || ",
       },
@@ -310,7 +310,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a fence agent that only checks status counts as having fenced the node',
     edits: [
       {
-        file: 'src/core/membership/fence-agent.ts',
+        file: 'src/core/membership/fencing/fence-agent.ts',
         find: "  if (HEURISTIC_AGENTS.test(run.agent)) return 'gate';",
         replace: "  if (HEURISTIC_AGENTS.test(run.agent)) return 'node';",
       },
@@ -324,7 +324,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'the destination node of a planned move can start the package before the source node has released it',
     edits: [
       {
-        file: 'src/core/membership/handover.ts',
+        file: 'src/core/membership/moves/handover.ts',
         find: '    if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);\n',
         replace: '    if (node === receiver && receiver === null) stopBefore(epoch);\n',
       },
@@ -338,7 +338,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a planned move that was interrupted continues without waiting for the source node',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: 'node === node && present.giver === undefined)',
         replace: 'node === node)',
       },

@@ -7,7 +7,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'the nodes of a site that shuts down lend their votes to the last one',
     edits: [
       {
-        file: 'src/core/membership/departing-voters.ts',
+        file: 'src/core/membership/voters/departing-voters.ts',
         find: '  if (mayBeSiteShutdown(context, document, departing)) return;\n',
         replace: '',
       },
@@ -21,7 +21,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'lent votes are not restored until all of their nodes are back',
     edits: [
       {
-        file: 'src/core/membership/voters.ts',
+        file: 'src/core/membership/voters/voters.ts',
         find: 'const { lentVoters = [] } = document;',
         replace: 'const lentVoters = [];',
       },
@@ -35,7 +35,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'the only voter elects itself after a boot, without hearing from a majority',
     edits: [
       {
-        file: 'src/core/membership/boot.ts',
+        file: 'src/core/membership/elections/boot.ts',
         find: 'return isEnough ? [] : unheard;',
         replace: 'return [];',
       },
@@ -47,7 +47,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
   {
     name: 'restart-counts-as-boot',
     plants: 'the only voter waits for a majority after a restart of its daemon',
-    edits: [{ file: 'src/core/membership/boot.ts', find: 'saveBootMark(context, true);', replace: '' }],
+    edits: [{ file: 'src/core/membership/elections/boot.ts', find: 'saveBootMark(context, true);', replace: '' }],
     caughtBy: ['L1'],
     aim: 'last-node-upgrade',
     seed: 3,
@@ -55,7 +55,9 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
   {
     name: 'double-run-unreported',
     plants: 'only the node that finds out that an exclusive package ran twice raises the alarm',
-    edits: [{ file: 'src/core/membership/double-run.ts', find: 'report(context, name, found.nodes);', replace: ';' }],
+    edits: [
+      { file: 'src/core/membership/fencing/double-run.ts', find: 'report(context, name, found.nodes);', replace: ';' },
+    ],
     caughtBy: ['L14'],
     aim: 'forced-quorum',
     seed: 3,
@@ -65,7 +67,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'a forced node does not announce its addresses again when a second quorum gives them up',
     edits: [
       {
-        file: 'src/core/membership/node-view.ts',
+        file: 'src/core/membership/peers/node-view.ts',
         find: "if (state.kind !== 'solo' && forced === null) return false;",
         replace: "if (state.kind !== 'solo') return false;",
       },
@@ -93,7 +95,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'a tie-breaker that runs on one of three or more nodes becomes a voter',
     edits: [
       {
-        file: 'src/core/membership/voters.ts',
+        file: 'src/core/membership/voters/voters.ts',
         find: "'object' && hasVotingArbiter(env.cluster)",
         replace: "'object' && quorum.arbiter !== undefined",
       },

@@ -103,7 +103,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     plants: 'a relayed package returns to its source node while the destination node may still have a lease (rule M7)',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: '  return isPackageReleasedByNode(context, election, name, node, state);\n}',
         replace: '  return true;\n}',
       },

@@ -7,12 +7,12 @@ export const SOLE_VOTER_MUTANTS: readonly Mutant[] = [
     plants: 'a node keeps its gate open without a lease after its peer has become a voter again',
     edits: [
       {
-        file: 'src/core/membership/sole-voter.ts',
+        file: 'src/core/membership/leases/sole-voter.ts',
         find: "else if (!mayBeUnleased) state.unleased = 'ending';",
         replace: "else if (!mayBeUnleased) state.unleased = 'on';",
       },
       {
-        file: 'src/core/membership/sole-voter.ts',
+        file: 'src/core/membership/leases/sole-voter.ts',
         find: 'state.lease.end > now && !isAlone(context)',
         replace: 'false',
       },

@@ -7,7 +7,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'an exclusive package fails over as soon as the lease of its active node expires',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: ' || mayUseStorage(context, election, node, name)',
         replace: '',
       },
@@ -21,7 +21,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node that has announced its shutdown is assumed to have released its storage',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: '|| isCutOffFromStorage(state, node))',
         replace: "|| isCutOffFromStorage(state, node) || state.peers[node]?.health === 'left')",
       },
@@ -35,7 +35,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'closing the switch ports of a node counts as cutting off its storage',
     edits: [
       {
-        file: 'src/core/membership/fence-agent.ts',
+        file: 'src/core/membership/fencing/fence-agent.ts',
         find: "cuts === 'ports' ? undefined",
         replace: "cuts === 'ports' ? 'power'",
       },
@@ -121,13 +121,13 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: 'any-document',
     plants: 'a lease is accepted together with any cluster state that is stored on disk',
     edits: [
-      { file: 'src/core/membership/lease.ts', find: 'compareVersions(durable, need) < 0', replace: 'false' },
+      { file: 'src/core/membership/leases/lease.ts', find: 'compareVersions(durable, need) < 0', replace: 'false' },
       {
-        file: 'src/core/membership/lease.ts',
+        file: 'src/core/membership/leases/lease.ts',
         find: 'const newest = state.record.document;',
         replace: 'const newest = durable;',
       },
-      { file: 'src/core/membership/lease.ts', find: 'lease.term === durable.version.term && ', replace: '' },
+      { file: 'src/core/membership/leases/lease.ts', find: 'lease.term === durable.version.term && ', replace: '' },
     ],
     caughtBy: ['S11', 'S14'],
     aim: 'storage',
@@ -167,7 +167,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a fenced node that comes back online regains access to its disks while its old mount still exists',
     edits: [
       {
-        file: 'src/core/membership/fencing.ts',
+        file: 'src/core/membership/fencing/fencing.ts',
         find: 'standing.jobs[name]?.held === false || placed.includes(name)',
         replace: 'true',
       },

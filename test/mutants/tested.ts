@@ -13,7 +13,11 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     plants: 'a node leads alone although it has promised not to',
     because: 'the partition has to begin between two consecutive cluster states',
     edits: [
-      { file: 'src/core/membership/quorum-switch.ts', find: 'return !isBound && document', replace: 'return document' },
+      {
+        file: 'src/core/membership/voters/quorum-switch.ts',
+        find: 'return !isBound && document',
+        replace: 'return document',
+      },
     ],
     test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'names the only leader' },
   },
@@ -22,8 +26,10 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     plants: 'a daemon accepts a lease that was granted to its previous run',
     because:
       'a heartbeat has to be under way for a whole restart, and to fit the number of an answer of the next daemon',
-    edits: [{ file: 'src/core/membership/lease.ts', find: 'echo.incarnation !== env.incarnation || ', replace: '' }],
-    test: { file: 'test/core/membership/coordinator.test.ts', name: 'a grant for another incarnation' },
+    edits: [
+      { file: 'src/core/membership/leases/lease.ts', find: 'echo.incarnation !== env.incarnation || ', replace: '' },
+    ],
+    test: { file: 'test/core/membership/replication/coordinator.test.ts', name: 'a grant for another incarnation' },
   },
   {
     name: 'last-node-too-soon',
@@ -31,13 +37,13 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     because: 'the result is a split brain during a partition, which `quorum: none` permits',
     edits: [
       {
-        file: 'src/core/membership/last-node.ts',
+        file: 'src/core/membership/without-quorum/last-node.ts',
         find: 'hasTargetRepliedSince(health, lostAt)',
         replace: 'hasTargetRepliedSince(health, heardAt)',
       },
     ],
     test: {
-      file: 'test/core/membership/sole-voter.test.ts',
+      file: 'test/core/membership/leases/sole-voter.test.ts',
       name: 'O1: a node',
     },
   },
@@ -46,13 +52,13 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     plants: 'a sole voter adds a voter before the kernel has confirmed that its gate follows a lease again',
     edits: [
       {
-        file: 'src/core/membership/proposal.ts',
+        file: 'src/core/membership/moves/proposal.ts',
         find: "  if (state.unleased === 'ending') return null;\n",
         replace: '',
       },
     ],
     because: 'a gate write must hang for as long as a change of voters takes, while the daemon keeps working',
-    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O3, O4: nothing changes' },
+    test: { file: 'test/core/membership/leases/sole-voter.test.ts', name: 'O3, O4: nothing changes' },
   },
   {
     name: 'unleased-voter-votes',
@@ -60,19 +66,25 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     because: 'the other node must get the newest cluster state without getting a vote, and then win an election',
     edits: [
       {
-        file: 'src/core/membership/election.ts',
+        file: 'src/core/membership/elections/election.ts',
         find: '  if (state.unleased !== undefined) return true;\n',
         replace: '',
       },
     ],
-    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O4, O5: a restarted sole voter' },
+    test: { file: 'test/core/membership/leases/sole-voter.test.ts', name: 'O4, O5: a restarted sole voter' },
   },
   {
     name: 'unleased-beside-old-peer',
     plants: 'with `quorum: none`, a node serves without a lease although its peer would not probe',
     because: 'every simulated node of this version probes',
-    edits: [{ file: 'src/core/membership/last-node.ts', find: '!peer.abilities.keepsServing', replace: 'false' }],
-    test: { file: 'test/core/membership/sole-voter.test.ts', name: 'O6: the last node' },
+    edits: [
+      {
+        file: 'src/core/membership/without-quorum/last-node.ts',
+        find: '!peer.abilities.keepsServing',
+        replace: 'false',
+      },
+    ],
+    test: { file: 'test/core/membership/leases/sole-voter.test.ts', name: 'O6: the last node' },
   },
   {
     name: 'edited-file-overwritten',
@@ -85,15 +97,23 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     name: 'transfer-accepted-twice',
     plants: "a node takes the coordinator's role over again when a copy of the transfer arrives",
     because: 'the copy has to stay under way until the role has moved on, while the cluster state stays the same',
-    edits: [{ file: 'src/core/membership/role-transfer.ts', find: '(state.roleTaken?.sequence ?? 0)', replace: '0' }],
-    test: { file: 'test/core/membership/role-transfer.test.ts', name: 'a repeated transfer' },
+    edits: [
+      {
+        file: 'src/core/membership/elections/role-transfer.ts',
+        find: '(state.roleTaken?.sequence ?? 0)',
+        replace: '0',
+      },
+    ],
+    test: { file: 'test/core/membership/elections/role-transfer.test.ts', name: 'a repeated transfer' },
   },
   {
     name: 'late-vote-ignored',
     plants: 'a candidate ignores a vote that a slow disk has delayed',
     because: 'no invariant limits the time of an election while disks are slow',
-    edits: [{ file: 'src/core/membership/election.ts', find: ', ...(candidacy && { candidacy }) }', replace: ' }' }],
-    test: { file: 'test/core/membership/role-transfer.test.ts', name: 'a vote that arrives after' },
+    edits: [
+      { file: 'src/core/membership/elections/election.ts', find: ', ...(candidacy && { candidacy }) }', replace: ' }' },
+    ],
+    test: { file: 'test/core/membership/elections/role-transfer.test.ts', name: 'a vote that arrives after' },
   },
   {
     name: 'required-check-after-reboot',
@@ -145,7 +165,9 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     name: 'switch-without-voters',
     plants: 'a new quorum passes its probation although one of its nodes never answered',
     because: 'the rules of `quorum: none` then stay in force, which violates no invariant',
-    edits: [{ file: 'src/core/membership/quorum-switch.ts', find: 'if (absent !== undefined)', replace: 'if (false)' }],
+    edits: [
+      { file: 'src/core/membership/voters/quorum-switch.ts', find: 'if (absent !== undefined)', replace: 'if (false)' },
+    ],
     test: { file: 'test/core/reconfig/quorum-switch-slow.test.ts', name: 'if the third node does not answer' },
   },
   {
@@ -154,7 +176,7 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     because: 'the explorer switches only to a quorum',
     edits: [
       {
-        file: 'src/core/membership/quorum-switch.ts',
+        file: 'src/core/membership/voters/quorum-switch.ts',
         find: '{ ...document, voters, alone: true }',
         replace: '{ ...document, alone: true }',
       },

@@ -12,7 +12,7 @@ import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { duration } from '../../drivers/scenario/scenario.js';
-import { leaseMs } from '../../src/core/membership/lease-duration.js';
+import { leaseMs } from '../../src/core/membership/leases/lease-duration.js';
 import { assertThat, type VmCase, type VmFixture } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
 import type { VirtualMachine } from './machine.js';

@@ -3,9 +3,13 @@
  * would not see a competing node that reaches only the other. A write completes on all disks before any disk is read
  * again.
  */
-import type { ArbiterAnswer, DiskRequest, ArbiterDiskReadResult } from '../../../src/core/membership/arbiter-record.js';
-import { newestVersionInBlocks } from '../../../src/core/membership/disk-arbiter.js';
-import { compareVersions, type ClusterState } from '../../../src/core/membership/cluster-state.js';
+import type {
+  ArbiterAnswer,
+  DiskRequest,
+  ArbiterDiskReadResult,
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
+import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
+import { compareVersions, type ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
 import { DiskError } from './device.js';
 import type { DiskRecord } from './layout.js';
 import { ArbiterDiskRecordStore, ArbiterDiskStateError, type DiskNodeIdentity, type DiskContents } from './register.js';

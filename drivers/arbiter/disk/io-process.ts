@@ -4,7 +4,7 @@
  * process holds a lock on this node's block until its write completes, so a later process cannot write before that.
  */
 import { readSync, writeSync } from 'node:fs';
-import type { DiskRequest } from '../../../src/core/membership/arbiter-record.js';
+import type { DiskRequest } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { setThreadName } from '../../linux/syscalls.js';
 import { ArbiterDiskSet } from './disks.js';
 

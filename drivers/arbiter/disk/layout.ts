@@ -18,8 +18,8 @@
  *         480 HMAC under the next key of the preceding bytes except the first HMAC; zeros if there is no next key
  */
 import { createHash, createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
-import type { ArbiterDiskBlock } from '../../../src/core/membership/arbiter-record.js';
-import { parseDiskBlock } from '../../../src/core/membership/disk-arbiter.js';
+import type { ArbiterDiskBlock } from '../../../src/core/membership/arbiter/arbiter-record.js';
+import { parseDiskBlock } from '../../../src/core/membership/arbiter/disk-arbiter.js';
 
 export const BLOCK_BYTES = 4096;
 export const HEADER_BYTES = 16 * 1024;

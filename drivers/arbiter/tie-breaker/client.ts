@@ -11,7 +11,7 @@ import type {
   ArbiterRecord,
   ArbiterRegisterResponse,
   ArbiterRequest,
-} from '../../../src/core/membership/arbiter-record.js';
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { parseArbiterRecord, parseArbiterRecordTimestamp, serializeArbiterRecord } from '../record.js';
 import { TieBreakerConnections } from './connections.js';
 import {

@@ -5,7 +5,7 @@ import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
 import { longestPauseMs } from '../../core/health/heartbeats/peer.js';
 import type { Ms } from '../../core/input.js';
-import { tolerantNodeTimeoutMs } from '../../core/membership/lease-duration.js';
+import { tolerantNodeTimeoutMs } from '../../core/membership/leases/lease-duration.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 

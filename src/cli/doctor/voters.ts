@@ -8,7 +8,7 @@ import type { MembershipStatus, NodeStatus } from '../../core/status.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 import { describeSignsOfSilentPeer } from './peers.js';
-import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 
 /** Returns whether another node is running although this node accepts no heartbeats from it. */
 export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {

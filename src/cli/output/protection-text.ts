@@ -3,7 +3,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { keepsServingWithoutTarget } from '../../core/membership/isolation.js';
+import { keepsServingWithoutTarget } from '../../core/membership/without-quorum/isolation.js';
 import type { NodeStatus } from '../../core/status.js';
 import { joinWithAnd } from '../../render/text/words.js';
 import { wrapWords } from '../../render/text/wrap.js';

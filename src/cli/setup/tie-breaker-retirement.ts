@@ -2,7 +2,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
-import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isSurplusTieBreakerHere } from '../../host/quorum/tie-breaker-location.js';
 import { CommandFailure } from '../command.js';

@@ -21,7 +21,7 @@ import {
   type Secrecy,
   type SecrecyRule,
 } from '../secret-fields.js';
-import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fence-agent.js';
+import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fencing/fence-agent.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import {
   REDACTED_PLACEHOLDER,

@@ -2,7 +2,7 @@
  * Checks that the sections of a syntactically valid configuration are consistent with each other. Each rule is one
  * function.
  */
-import { leaseMs } from '../../core/membership/lease-duration.js';
+import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../cluster.js';

@@ -4,7 +4,7 @@
  * may be busy for only half of the time.
  */
 import type { Ms } from '../../core/input.js';
-import { leaseMs } from '../../core/membership/lease-duration.js';
+import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import type { Cluster } from '../cluster.js';
 import { formatConfigDuration } from '../values/duration.js';
 

@@ -8,12 +8,12 @@ import { retainEntries } from '../removed-names.js';
 import type { HealthState } from '../health/state.js';
 import { runsRevision } from '../revision.js';
 import type { NodeEnvironment } from '../environment.js';
-import { initialArbiterState } from './arbiter.js';
-import { handleCoordinatorDeparture } from './election.js';
-import { membershipKind } from './quorum-switch.js';
-import { becomeFollower } from './role.js';
+import { initialArbiterState } from './arbiter/arbiter.js';
+import { handleCoordinatorDeparture } from './elections/election.js';
+import { membershipKind } from './voters/quorum-switch.js';
+import { becomeFollower } from './elections/role.js';
 import { NEVER, otherNodeNames, type MembershipContext, type MembershipState } from './state.js';
-import { publishHeartbeatHeader } from './heartbeat-header.js';
+import { publishHeartbeatHeader } from './peers/heartbeat-header.js';
 import { clearAlarm } from '../journal.js';
 
 /**

@@ -36,23 +36,32 @@ import {
   packagesWithAddressesOnHost,
   matchesPackagesHeldLocally,
   nextReplyRetransmitAt,
-} from './follower.js';
-import { handleArbiterAnswer, arbiterDeadlines, sendNextArbiterRequestIfDue, initialArbiterState } from './arbiter.js';
-import { detectBoot, endBootWaitIfLeased } from './boot.js';
-import { appendClusterState } from './commit.js';
-import { runCoordinator, coordinatorDeadlines, handleAppendReply, handleEarlyAck } from './coordinator.js';
-import { BLANK_VERSION, type ClusterState, type StateVersion } from './cluster-state.js';
-import { recordDoubleRun, reviewDoubleRuns } from './double-run.js';
-import { handleDurableWriteResult, restoreDurableRecord, retryFailedDurableRecordWrite } from './durable.js';
+} from './replication/follower.js';
+import {
+  handleArbiterAnswer,
+  arbiterDeadlines,
+  sendNextArbiterRequestIfDue,
+  initialArbiterState,
+} from './arbiter/arbiter.js';
+import { detectBoot, endBootWaitIfLeased } from './elections/boot.js';
+import { appendClusterState } from './replication/commit.js';
+import { runCoordinator, coordinatorDeadlines, handleAppendReply, handleEarlyAck } from './replication/coordinator.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion } from './replication/cluster-state.js';
+import { recordDoubleRun, reviewDoubleRuns } from './fencing/double-run.js';
+import {
+  handleDurableWriteResult,
+  restoreDurableRecord,
+  retryFailedDurableRecordWrite,
+} from './replication/durable.js';
 import {
   handleCoordinatorDeparture,
   handleVoteRequest,
   handleVoteReply,
   campaignIfDue,
   tallyVotes,
-} from './election.js';
-import { announceDeparture, isVoteStillNeeded } from './departing-voters.js';
-import { initialFencingState } from './fence-state.js';
+} from './elections/election.js';
+import { announceDeparture, isVoteStillNeeded } from './voters/departing-voters.js';
+import { initialFencingState } from './fencing/fence-state.js';
 import {
   handleFenceAgentExited,
   hasNodeAwaitingFencing,
@@ -60,31 +69,48 @@ import {
   fencingDeadlines,
   unfence,
   confirmFencedByOperator,
-} from './fencing.js';
-import { DISK_TEST_INTERVAL_MS, recordDiskTestResult, testDiskIfDue } from './disk-test.js';
-import { collectFailedTests, healthFlagDeadlines, recordStall } from './node-fitness.js';
+} from './fencing/fencing.js';
+import { DISK_TEST_INTERVAL_MS, recordDiskTestResult, testDiskIfDue } from './peers/disk-test.js';
+import { collectFailedTests, healthFlagDeadlines, recordStall } from './peers/node-fitness.js';
 import {
   forceClusterState,
   whyForceStartIsRefused,
   logClusterFormed,
   formClusterIfAllPresent,
   distributeInitialState,
-} from './formation.js';
-import { handleLeaseGrant, isKnownCommitted, currentLeaseEnd, servablePackages, applyPendingGrants } from './lease.js';
-import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './role.js';
-import { clusterStateIfChangeable, nextPackageReleaseAt, proposeChange, type ClusterStateChange } from './proposal.js';
-import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
-import { handleRoleTransfer, isPassingRole, nextOfferAt, shouldSeekRole, transferRoleIfDue } from './role-transfer.js';
-import { decideWhetherToOutlastDisk } from './stalled-disk.js';
-import { bestClientReachInOwnPartition } from './arbiter-yield.js';
-import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum, outbidPeer } from './solo.js';
-import { assumeUnleasedAtStartup, updateUnleasedServing } from './sole-voter.js';
-import { membershipKind } from './quorum-switch.js';
-import { updateNewcomerStatus } from './newcomer.js';
-import { updateIsolation } from './isolation.js';
-import { forceLastNode } from './last-node.js';
-import { abandonRestoredRun, adoptTermAfterRollback } from './rollback.js';
-import { flushOutbox } from './outbox.js';
+} from './elections/formation.js';
+import {
+  handleLeaseGrant,
+  isKnownCommitted,
+  currentLeaseEnd,
+  servablePackages,
+  applyPendingGrants,
+} from './leases/lease.js';
+import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './elections/role.js';
+import {
+  clusterStateIfChangeable,
+  nextPackageReleaseAt,
+  proposeChange,
+  type ClusterStateChange,
+} from './moves/proposal.js';
+import { mayGrantRestartGrace, extendLeaseForRestart } from './leases/restart.js';
+import {
+  handleRoleTransfer,
+  isPassingRole,
+  nextOfferAt,
+  shouldSeekRole,
+  transferRoleIfDue,
+} from './elections/role-transfer.js';
+import { decideWhetherToOutlastDisk } from './replication/stalled-disk.js';
+import { bestClientReachInOwnPartition } from './arbiter/arbiter-yield.js';
+import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum, outbidPeer } from './without-quorum/solo.js';
+import { assumeUnleasedAtStartup, updateUnleasedServing } from './leases/sole-voter.js';
+import { membershipKind } from './voters/quorum-switch.js';
+import { updateNewcomerStatus } from './without-quorum/newcomer.js';
+import { updateIsolation } from './without-quorum/isolation.js';
+import { forceLastNode } from './without-quorum/last-node.js';
+import { abandonRestoredRun, adoptTermAfterRollback } from './elections/rollback.js';
+import { flushOutbox } from './replication/outbox.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
@@ -101,12 +127,12 @@ import {
   handleHeartbeatHeader,
   syncPeerHealthAndListLeaving,
   publishHeartbeatHeader,
-} from './heartbeat-header.js';
+} from './peers/heartbeat-header.js';
 
 export type { CoordinatorWork, MembershipState } from './state.js';
 export { hasQuorum, isNeededForQuorum } from './status.js';
-export { maxLeaseExpiryMs } from './lease-config.js';
-export { recordInnerStateChunk } from './follower.js';
+export { maxLeaseExpiryMs } from './leases/lease-config.js';
+export { recordInnerStateChunk } from './replication/follower.js';
 export { applyConfig } from './apply-config.js';
 export {
   findFenceWait,
@@ -115,18 +141,18 @@ export {
   nodesWithoutLockSupport,
   peerVersionStatus,
   buildCoordinatorViewOfNode,
-} from './node-view.js';
-export type { CoordinatorViewOfNode } from './node-view.js';
-export type { ClusterStateChange } from './proposal.js';
+} from './peers/node-view.js';
+export type { CoordinatorViewOfNode } from './peers/node-view.js';
+export type { ClusterStateChange } from './moves/proposal.js';
 export {
   isEpochCommitted,
   isPackageReleasedByOwner,
   mayServeUntilNewNodeIsReady,
   sourceNodeOfFailedRelay,
   sourceNodeOfRevertibleMove,
-} from './move-view.js';
-export { canRelayMove, describeMoveFallback, knowsDrainControl } from './relayed-move.js';
-export { placementReasons } from './reasons.js';
+} from './moves/move-view.js';
+export { canRelayMove, describeMoveFallback, knowsDrainControl } from './moves/relayed-move.js';
+export { placementReasons } from './replication/reasons.js';
 
 export interface MembershipStageStatus {
   membership: MembershipStatus | null;

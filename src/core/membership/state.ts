@@ -16,17 +16,17 @@ import type { Ms } from '../input.js';
 import type { Revision } from '../revision.js';
 import type { Alarm, DecisionExplanation, PeerHealth } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
-import type { LastSeenArbiterState } from './arbiter-memory.js';
+import type { LastSeenArbiterState } from './arbiter/arbiter-memory.js';
 import type {
   ArbiterRecord,
   ArbiterRequest,
   ArbiterCompareAndSwapToken,
   ArbiterFailureReason,
   ArbiterDiskBlock,
-} from './arbiter-record.js';
-import type { FencingState } from './fence-state.js';
-import { BLANK_VERSION, type ClusterState, type StateVersion, type Voter } from './cluster-state.js';
-import type { FailedRelayPaths } from './relay-paths.js';
+} from './arbiter/arbiter-record.js';
+import type { FencingState } from './fencing/fence-state.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion, type Voter } from './replication/cluster-state.js';
+import type { FailedRelayPaths } from './moves/relay-paths.js';
 
 /** A time far in the past, for events that never happened. The state must survive JSON, which has no -Infinity. */
 export const NEVER: Ms = -1e15;

@@ -3,18 +3,23 @@ import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
-import { hasTieBreaker } from './arbiter.js';
-import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './boot.js';
-import { ARBITER_VOTER_NAME, compareVersions, formatStateVersion, type ClusterState } from './cluster-state.js';
-import { isWaitingForPeersAfterBoot } from './election.js';
-import { fenceStatuses } from './fence.js';
-import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
-import { nodesBlockingFormation } from './formation.js';
-import { findOldClusterOnArbiter } from './former-cluster.js';
-import { currentLeaseEnd } from './lease.js';
-import { absentVoters, allBut, isArbiterReached } from './reachable-voters.js';
-import { majorityLeaseEnd } from './role.js';
-import { isQuorum, isVoter, voterNames } from './quorum.js';
+import { hasTieBreaker } from './arbiter/arbiter.js';
+import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './elections/boot.js';
+import {
+  ARBITER_VOTER_NAME,
+  compareVersions,
+  formatStateVersion,
+  type ClusterState,
+} from './replication/cluster-state.js';
+import { isWaitingForPeersAfterBoot } from './elections/election.js';
+import { fenceStatuses } from './fencing/fence.js';
+import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './peers/node-fitness.js';
+import { nodesBlockingFormation } from './elections/formation.js';
+import { findOldClusterOnArbiter } from './arbiter/former-cluster.js';
+import { currentLeaseEnd } from './leases/lease.js';
+import { absentVoters, allBut, isArbiterReached } from './voters/reachable-voters.js';
+import { majorityLeaseEnd } from './elections/role.js';
+import { isQuorum, isVoter, voterNames } from './voters/quorum.js';
 import {
   NEVER,
   otherNodeNames,

@@ -6,7 +6,7 @@ import { nextHold } from '../avoidance.js';
 import { assert } from '../assert.js';
 import { logEvent, recordDecision } from '../journal.js';
 import * as health from '../health/monitor.js';
-import { formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
+import { formatStateVersion, type OperatorOverrides } from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
 import type { Placements } from './eligibility.js';
 import { countMove, withUpdatedFailoverCounts } from './damping.js';

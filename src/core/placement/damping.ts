@@ -11,7 +11,7 @@ import type { Package } from '../../config/cluster.js';
 import { findPackage } from '../lookup.js';
 import { retainEntries } from '../removed-names.js';
 import type { Ms } from '../input.js';
-import type { RecentFailoverSeries, OperatorOverrides } from '../membership/cluster-state.js';
+import type { RecentFailoverSeries, OperatorOverrides } from '../membership/replication/cluster-state.js';
 import type { Reason } from '../reason.js';
 import { withPackageOverride, type Placements } from './eligibility.js';
 import { hasLeaderCheck } from './check-results.js';

@@ -1,5 +1,5 @@
 /** Carries out `--end-drain`, with which an operator ends a drain as soon as the destination node serves. */
-import { relayedMoves } from '../membership/relayed-move.js';
+import { relayedMoves } from '../membership/moves/relayed-move.js';
 import type { Placements } from './eligibility.js';
 import { isRunningOnNode } from './request-planning.js';
 import type { ClusterSnapshot } from './state.js';

@@ -3,7 +3,7 @@
  * the request expands that into steps.
  */
 import type { Cluster, Package } from '../../config/cluster.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import type { OperatorAnswer } from '../request.js';
 import { shouldRunWarmStandbyOnNode } from './eligibility.js';
 import { inDependencyOrder } from './group.js';

@@ -2,7 +2,12 @@
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import type { LossyNet } from '../health/monitor.js';
-import type { MoveSource, OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
+import type {
+  MoveSource,
+  OperatorOverrides,
+  PackageOverride,
+  Placement,
+} from '../membership/replication/cluster-state.js';
 import type { Reason } from '../reason.js';
 import { bansOf } from './bans.js';
 import { findCheckFailure, unmetRequiredCheck } from './check-results.js';

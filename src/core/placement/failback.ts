@@ -5,7 +5,7 @@
 import type { Package } from '../../config/cluster.js';
 import { weightedChecks } from '../health/monitor.js';
 import type { Ms } from '../input.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import type { Reason } from '../reason.js';
 import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
 import { findBlocker } from './eligibility.js';

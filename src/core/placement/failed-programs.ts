@@ -1,5 +1,9 @@
 /** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
-import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
+import {
+  compareVersions,
+  formatStateVersion,
+  type OperatorOverrides,
+} from '../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../environment.js';
 import type { Reason } from '../reason.js';
 import type { ClusterSnapshot, Reports } from './state.js';

@@ -5,7 +5,7 @@
  */
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import {
   whyNodeLacksCapacity,
   findBlocker,

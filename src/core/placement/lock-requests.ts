@@ -2,8 +2,8 @@
  * Handles the operator requests that freeze packages, which are locks and maintenance mode, and refuses the requests
  * that conflict with them.
  */
-import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { isPlacementFrozen } from '../membership/maintenance.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
+import { isPlacementFrozen } from '../membership/leases/maintenance.js';
 import type { ClusterRequest, LockParameters } from '../request.js';
 import { whyNodeIsUnavailable, packageNamesPlacedOn } from './eligibility.js';
 import { dependencyGroup } from './group.js';

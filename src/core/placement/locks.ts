@@ -3,7 +3,11 @@
  * remaining time down, so that no clocks need to be compared.
  */
 import type { Ms } from '../input.js';
-import { formatStateVersion, type OperatorLock, type OperatorOverrides } from '../membership/cluster-state.js';
+import {
+  formatStateVersion,
+  type OperatorLock,
+  type OperatorOverrides,
+} from '../membership/replication/cluster-state.js';
 import type { LockStatus } from '../status.js';
 import type { PlacementStageContext, ClusterSnapshot } from './state.js';
 import type { Reason } from '../reason.js';

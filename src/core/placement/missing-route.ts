@@ -3,7 +3,7 @@
  * belongs to the host's network configuration.
  */
 import type { Ms } from '../input.js';
-import type { NamedMissingRoute } from '../membership/node-view.js';
+import type { NamedMissingRoute } from '../membership/peers/node-view.js';
 import type { Reason } from '../reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from './group.js';
 import { decidePackageMoveOffNode } from './leaving.js';

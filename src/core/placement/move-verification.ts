@@ -3,7 +3,7 @@ import type { Package } from '../../config/cluster.js';
 import { causeTraits } from '../placement-causes.js';
 import type { Ms } from '../input.js';
 import { findPackage } from '../lookup.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/member.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import { isRunningOnNode } from './request-planning.js';

@@ -16,7 +16,7 @@ import { retainEntries } from '../removed-names.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
-import { isNetStranded } from '../membership/stranded-nets.js';
+import { isNetStranded } from '../membership/peers/stranded-nets.js';
 import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import {

@@ -9,8 +9,8 @@
  */
 import { isHeld } from '../avoidance.js';
 import type { Package } from '../../config/cluster.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
-import { isPlacementFrozen } from '../membership/maintenance.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
+import { isPlacementFrozen } from '../membership/leases/maintenance.js';
 import {
   canFollowOrders,
   findBlocker,

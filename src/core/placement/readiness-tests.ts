@@ -1,7 +1,7 @@
 /** Interprets the results of the tests with which each node exercises what a takeover would need. */
 import type { Package } from '../../config/cluster.js';
 import type { ReadinessTest } from '../wire/health-flags.js';
-import type { NamedMissingRoute } from '../membership/node-view.js';
+import type { NamedMissingRoute } from '../membership/peers/node-view.js';
 import type { Reason } from '../reason.js';
 import { failingWeightedChecks } from './priorities.js';
 import type { ClusterSnapshot } from './state.js';

@@ -3,7 +3,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../computed-once.js';
 import { mayFailOnPurpose } from '../health/checks/check-failure.js';
 import type { Ms } from '../input.js';
-import { compareVersions } from '../membership/cluster-state.js';
+import { compareVersions } from '../membership/replication/cluster-state.js';
 import { findCheckFailure } from './check-results.js';
 import { canFollowOrders, packageNetsDownOrUnknown, type Placements } from './eligibility.js';
 import type { ClusterSnapshot } from './state.js';

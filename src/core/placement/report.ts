@@ -1,7 +1,7 @@
 /** Derives each package's state for the status output and the alarms. */
 import type { PlacementAlarm, PlacementFacts } from '../alarm.js';
 import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../journal.js';
-import { needsManualFencing } from '../membership/exclusive.js';
+import { needsManualFencing } from '../membership/fencing/exclusive.js';
 import { bansOf } from './bans.js';
 import { countMove } from './damping.js';
 import * as membership from '../membership/member.js';

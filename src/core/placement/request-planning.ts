@@ -1,7 +1,7 @@
 /** Translates an operator's request into orders that persist in the cluster state, and moves that are carried out once. */
 import { avoidedForPackage } from './avoided.js';
 import type { Package } from '../../config/cluster.js';
-import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
+import { compareVersions, type OperatorOverrides } from '../membership/replication/cluster-state.js';
 import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
 import { chooseBestNode, snapshotWithRelaxedEligibility } from './choice.js';
 import { mayFailBack, whyPrioritiesUndoMove } from './failback.js';

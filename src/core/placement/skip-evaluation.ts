@@ -8,7 +8,7 @@ import { isDeepEqual, type DecisionInputs } from '../equality.js';
 import { PART_KIND } from '../wire/part.js';
 import { packagesWithChecks, checkResultOnNode, isNetUp, lossOnNet } from '../health/monitor.js';
 import * as membership from '../membership/member.js';
-import { relayedMoves } from '../membership/relayed-move.js';
+import { relayedMoves } from '../membership/moves/relayed-move.js';
 import type { Input } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { isCoordinator } from './request-forwarding.js';

@@ -9,7 +9,7 @@ import type { PlacementInputDropReason } from '../cause.js';
 import type { ClientPath } from '../health/routes/client-routes.js';
 import type { HealthState } from '../health/state.js';
 import type { PackagePrerequisites, Ms } from '../input.js';
-import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';
+import type { ClusterState, OperatorOverrides } from '../membership/replication/cluster-state.js';
 import type { MembershipState, CoordinatorViewOfNode } from '../membership/member.js';
 import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';

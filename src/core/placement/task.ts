@@ -9,7 +9,7 @@ import { logEvent } from '../journal.js';
 import * as health from '../health/monitor.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
-import type { OperatorOverrides } from '../membership/cluster-state.js';
+import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import { authorOf, type OperatorAnswer } from '../request.js';
 import { snapshotForRequestedMove } from './choice.js';
 import { findBlocker } from './eligibility.js';

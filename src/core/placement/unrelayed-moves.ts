@@ -1,6 +1,6 @@
 /** Tells the operator which moves of a request were not relayed, because the test of their path failed. */
 import { findPackage } from '../lookup.js';
-import { lastRelayPathFailure } from '../membership/relay-paths.js';
+import { lastRelayPathFailure } from '../membership/moves/relay-paths.js';
 import type { OperatorRequestTask, PlacementStageContext } from './state.js';
 
 /** Returns one sentence for each reason, because a path affects many packages at once. */

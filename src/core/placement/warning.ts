@@ -8,7 +8,7 @@
 import type { Package } from '../../config/cluster.js';
 import type { MoveWarningMessage } from '../wire/move-warning.js';
 import type { Ms } from '../input.js';
-import { formatStateVersion } from '../membership/cluster-state.js';
+import { formatStateVersion } from '../membership/replication/cluster-state.js';
 import { PLANNED_MOVE_KINDS, type MoveOrder } from '../request.js';
 import { packageNetsDownOrUnknown } from './eligibility.js';
 import { findCheckFailure } from './check-results.js';

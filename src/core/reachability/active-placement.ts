@@ -2,7 +2,7 @@
 import { isNetUp } from '../health/monitor.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { compareVersions } from '../membership/cluster-state.js';
+import { compareVersions } from '../membership/replication/cluster-state.js';
 import { clusterState } from '../membership/member.js';
 import { forwardingMs } from '../relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';

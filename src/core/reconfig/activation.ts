@@ -12,9 +12,9 @@ import { setRecurringPart, sendToPeer } from '../health/monitor.js';
 import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
-import { suspendedRevision } from '../membership/lease-config.js';
+import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/member.js';
-import { isBoundToQuorum } from '../membership/quorum-switch.js';
+import { isBoundToQuorum } from '../membership/voters/quorum-switch.js';
 import {
   compareRevisions,
   runsRevision,

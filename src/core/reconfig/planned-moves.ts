@@ -4,8 +4,8 @@
  */
 import { causeTraits } from '../placement-causes.js';
 import type { Ms } from '../input.js';
-import { compareVersions, type ClusterState } from '../membership/cluster-state.js';
-import { placementReasons } from '../membership/reasons.js';
+import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
+import { placementReasons } from '../membership/replication/reasons.js';
 import { isPackageRunningOnOwner } from './proposal.js';
 import type { ReconfigContext, RevisionProbationState, PackageProbationState } from './state.js';
 

@@ -8,16 +8,16 @@
  */
 import type { Ms } from '../input.js';
 import { logEvent, raiseAlarm } from '../journal.js';
-import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/lease-config.js';
+import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';
 import {
   compareVersions,
   type AppliedRevision,
   type ClusterState,
   type OperatorOverrides,
-} from '../membership/cluster-state.js';
+} from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
-import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/quorum-switch.js';
-import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/role.js';
+import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/quorum-switch.js';
+import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/elections/role.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
 import { withPackageOverride } from '../placement/eligibility.js';
 import { isDisabledByFailure } from '../placement/failed-programs.js';

@@ -3,15 +3,19 @@
  * (rules F1, F6).
  */
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
-import { nextConfigRevision } from '../membership/lease-config.js';
-import { ARBITER_VOTER_NAME, type AppliedRevision, type ClusterState } from '../membership/cluster-state.js';
+import { nextConfigRevision } from '../membership/leases/lease-config.js';
+import {
+  ARBITER_VOTER_NAME,
+  type AppliedRevision,
+  type ClusterState,
+} from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
-import { isQuorum } from '../membership/quorum.js';
-import { isSwitchingToQuorum, withQuorumSwitch } from '../membership/quorum-switch.js';
+import { isQuorum } from '../membership/voters/quorum.js';
+import { isSwitchingToQuorum, withQuorumSwitch } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
 import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../revision.js';
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
-import { relayedMoves } from '../membership/relayed-move.js';
+import { relayedMoves } from '../membership/moves/relayed-move.js';
 import { loadConfigText } from './config-transfer.js';
 
 /**

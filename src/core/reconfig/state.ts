@@ -1,6 +1,6 @@
 /** Defines the state of the reconfig stage, as plain data. */
 import type { Action } from '../action.js';
-import type { StateVersion } from '../membership/cluster-state.js';
+import type { StateVersion } from '../membership/replication/cluster-state.js';
 import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
 import type { RevisionReport } from '../wire/revision-report.js';
 import { peerInfo, sendToPeer } from '../health/monitor.js';

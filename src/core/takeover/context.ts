@@ -8,10 +8,10 @@ import type { HeartbeatPart } from '../wire/part.js';
 import type { UnplannedFailure } from '../health/checks/check-failure.js';
 import type { NicHealthVerdict } from '../health/interfaces/nic-state.js';
 import type { Ms } from '../input.js';
-import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
+import type { ClusterState, StateVersion } from '../membership/replication/cluster-state.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverState } from './state.js';
-import type { PeerRelease } from '../membership/exclusive.js';
+import type { PeerRelease } from '../membership/fencing/exclusive.js';
 
 /**
  * The packages that this node may serve at the current step, and the lease under which it may, as decided by the

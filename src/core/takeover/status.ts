@@ -5,7 +5,7 @@
 import { heldNic, type Avoidance } from '../avoidance.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
-import type { ClusterState } from '../membership/cluster-state.js';
+import type { ClusterState } from '../membership/replication/cluster-state.js';
 import type {
   Alarm,
   DecisionExplanation,

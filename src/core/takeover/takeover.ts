@@ -2,9 +2,9 @@
  * The entry point of the takeover stage, which `node.ts` calls. The stage moves addresses between this node's NICs
  * (interface failover) and between nodes (package failover).
  */
-import { publishHeartbeatHeader } from '../membership/heartbeat-header.js';
-import { mayPeerServeUnleased } from '../membership/last-node.js';
-import { setStrandedNets } from '../membership/stranded-nets.js';
+import { publishHeartbeatHeader } from '../membership/peers/heartbeat-header.js';
+import { mayPeerServeUnleased } from '../membership/without-quorum/last-node.js';
+import { setStrandedNets } from '../membership/peers/stranded-nets.js';
 import * as member from '../membership/member.js';
 import type { Action } from '../action.js';
 import { MAC_LENGTH, readMac } from '../wire/mac.js';
@@ -21,7 +21,7 @@ import {
 import { ownUnplannedFailure } from '../health/checks/check-failure.js';
 import { NEVER, type HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../input.js';
-import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
+import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/leases/maintenance.js';
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
 import type { NodeEnvironment } from '../environment.js';
 import { isRelevantFrame } from './frame-filter.js';
@@ -41,7 +41,7 @@ import { advanceProviderAddresses } from './provider/provider.js';
 import { initialProviderState, providerTargets } from './provider/state.js';
 import { nextPathTestStepAt } from './relay/path-state.js';
 import { advancePathTests, hasPathTestWork } from './relay/path-test.js';
-import { exclusivePackages, findHoldingPeer, type PeerRelease } from '../membership/exclusive.js';
+import { exclusivePackages, findHoldingPeer, type PeerRelease } from '../membership/fencing/exclusive.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { providerStatus } from './provider/status.js';

@@ -11,7 +11,7 @@ import { tickle, type TickleResult } from '../../../drivers/linux/tickle.js';
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterState } from '../../core/membership/cluster-state.js';
+import type { ClusterState } from '../../core/membership/replication/cluster-state.js';
 import type { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
 import {

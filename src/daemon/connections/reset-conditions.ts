@@ -5,7 +5,7 @@
 import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/computed-once.js';
-import { compareVersions, type Placement } from '../../core/membership/cluster-state.js';
+import { compareVersions, type Placement } from '../../core/membership/replication/cluster-state.js';
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';

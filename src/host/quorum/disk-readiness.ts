@@ -9,7 +9,7 @@ import {
 } from '../../../drivers/arbiter/disk/preparation.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
-import { clusterStateBytesMax } from '../../core/membership/cluster-state-size.js';
+import { clusterStateBytesMax } from '../../core/membership/replication/cluster-state-size.js';
 import { runTool } from '../../../drivers/host-tool.js';
 
 export interface ArbiterDiskFinding {

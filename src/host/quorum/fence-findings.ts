@@ -9,7 +9,7 @@ import {
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,
   effectiveFenceAction,
-} from '../../core/membership/fence-agent.js';
+} from '../../core/membership/fencing/fence-agent.js';
 import { isSecret } from '../../core/secret.js';
 
 export interface FenceFinding {

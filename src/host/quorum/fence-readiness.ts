@@ -11,7 +11,7 @@ import {
   fenceAgentPath,
   effectiveFenceAction,
   fenceAgentTimeoutMs,
-} from '../../core/membership/fence-agent.js';
+} from '../../core/membership/fencing/fence-agent.js';
 import {
   fenceFinding,
   configuredParameterNames,

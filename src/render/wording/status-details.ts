@@ -1,6 +1,6 @@
 /** Describes quorum waits, reachability and the faults of standby NICs. */
 import { describeNicHealth, verdictLabel } from '../../core/health/interfaces/verdict.js';
-import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import { voterDisplayName } from '../../core/membership/status.js';
 import type {
   PortEvidence,

@@ -3,9 +3,13 @@
  * hold. Which nodes must then recover is decided without them, in `invariant/voter-history.ts`.
  */
 import type { Network } from '../../../drivers/simulator/network.js';
-import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../core/membership/cluster-state.js';
-import { parseDurableRecord } from '../../core/membership/durable.js';
-import { isQuorum, voterNames } from '../../core/membership/quorum.js';
+import {
+  ARBITER_VOTER_NAME,
+  compareVersions,
+  type ClusterState,
+} from '../../core/membership/replication/cluster-state.js';
+import { parseDurableRecord } from '../../core/membership/replication/durable.js';
+import { isQuorum, voterNames } from '../../core/membership/voters/quorum.js';
 
 /** The arbiter's state as a voter: the cluster has none, it is unavailable, or it will vote. */
 type ArbiterAvailability = 'none' | 'dead' | 'there';

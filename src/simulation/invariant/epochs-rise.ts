@@ -6,7 +6,7 @@ import {
   formatStateVersion,
   isAfterForce,
   type StateVersion,
-} from '../../core/membership/cluster-state.js';
+} from '../../core/membership/replication/cluster-state.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker } from './fenced-nodes.js';

@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
-import { ARBITER_VOTER_NAME } from '../../core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import { findFloatingAddress } from '../../core/takeover/floating-address.js';
 import { macvlanName } from '../../core/wire/macvlan.js';
 import { requireClusterNode } from '../../core/node.js';

@@ -1,10 +1,10 @@
 import type { Action } from '../../core/action.js';
 import { MAX_CLOCK_RATE_ERROR } from '../../core/wire/clock.js';
 import type { Input, Ms } from '../../core/input.js';
-import * as document from '../../core/membership/cluster-state.js';
-import { isQuorum } from '../../core/membership/quorum.js';
+import * as document from '../../core/membership/replication/cluster-state.js';
+import { isQuorum } from '../../core/membership/voters/quorum.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { DAEMON_RESTART_GRACE_MS } from '../../core/membership/restart.js';
+import { DAEMON_RESTART_GRACE_MS } from '../../core/membership/leases/restart.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 

@@ -13,7 +13,7 @@ import { FIRST_HOLD_FRACTION } from '../../core/health/interfaces/flap.js';
 import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
 import type { Ms } from '../../core/time.js';
 import { newSession } from '../../core/health/sessions/session.js';
-import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
+import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';

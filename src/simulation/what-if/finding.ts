@@ -1,6 +1,6 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
 import type { Cluster } from '../../config/cluster.js';
-import { storageFenceAgentNames } from '../../core/membership/exclusive.js';
+import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
 import { isRoutedNet, pingTargetsOf } from '../../core/routed.js';
 import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';

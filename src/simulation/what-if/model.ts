@@ -10,7 +10,7 @@ import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
 import type { WhatIfClusterInput } from './situation.js';
-import { fenceAgentEffectOnAddresses } from '../../core/membership/fence-agent.js';
+import { fenceAgentEffectOnAddresses } from '../../core/membership/fencing/fence-agent.js';
 import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
 import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/check-results.js';

@@ -7,7 +7,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/failback.js';
-import { DISK_TEST_INTERVAL_MS } from '../../core/membership/disk-test.js';
+import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/disk-test.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';

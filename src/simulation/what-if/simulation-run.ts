@@ -29,7 +29,7 @@ import { hasRecovered, isQuiet, steadyFrom } from './recovery.js';
 import { isBadLinkHandled, qualityObservationMs } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
-import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/exclusive.js';
+import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/fencing/exclusive.js';
 
 export interface SimulationResult {
   /** The time of the first fault on the report's clock. */

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { checkWorldReadableSecrets, findUrlTokens, withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
-import { fenceAgentSecrets } from '../../../src/core/membership/fence-agent.js';
+import { fenceAgentSecrets } from '../../../src/core/membership/fencing/fence-agent.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
 test('a redacted configuration file contains no password and is otherwise equivalent', () => {

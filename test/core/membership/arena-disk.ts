@@ -3,14 +3,18 @@
  * starts for that node until it does. `record` exposes the state that the invariant checker needs from any kind of
  * arbiter.
  */
-import { newestVersionInBlocks } from '../../../src/core/membership/disk-arbiter.js';
+import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
 import type {
   ArbiterAnswer,
   ArbiterDiskBlock,
   DiskRequest,
   ArbiterDiskReadResult,
-} from '../../../src/core/membership/arbiter-record.js';
-import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../../src/core/membership/cluster-state.js';
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
+import {
+  ARBITER_VOTER_NAME,
+  compareVersions,
+  type ClusterState,
+} from '../../../src/core/membership/replication/cluster-state.js';
 import type { Arena } from './arena.js';
 
 /** One in this many reads or writes hangs for up to several seconds. */

@@ -13,7 +13,11 @@ import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { Cluster, PackageResource } from '../../../src/config/cluster.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
-import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../../src/core/membership/arbiter-record.js';
+import type {
+  ArbiterAnswer,
+  ArbiterRecord,
+  ArbiterRequest,
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,
@@ -21,8 +25,8 @@ import {
   type ClusterState,
   type StateVersion,
   type Voter,
-} from '../../../src/core/membership/cluster-state.js';
-import { isQuorum } from '../../../src/core/membership/quorum.js';
+} from '../../../src/core/membership/replication/cluster-state.js';
+import { isQuorum } from '../../../src/core/membership/voters/quorum.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import { nextRandom } from '../../../src/core/random.js';
 import type { JournalEntry } from '../../../src/core/status.js';

@@ -13,8 +13,8 @@ import {
 import { PART_KIND } from '../../../src/core/wire/part.js';
 import { encodeHeartbeatHeader, type HeartbeatHeader } from '../../../src/core/wire/heartbeat-header.js';
 import type { Input, Ms } from '../../../src/core/input.js';
-import type { ArbiterAnswer } from '../../../src/core/membership/arbiter-record.js';
-import type { ClusterState, StateVersion, Voter } from '../../../src/core/membership/cluster-state.js';
+import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
+import type { ClusterState, StateVersion, Voter } from '../../../src/core/membership/replication/cluster-state.js';
 import * as member from '../../../src/core/membership/member.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import type { JournalEntry } from '../../../src/core/status.js';

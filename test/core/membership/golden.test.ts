@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test, vi } from 'vitest';
-import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../../src/core/membership/replication/cluster-state.js';
 import type { SimNode } from './sim-node.js';
 import { Arena, type ClusterMode } from './arena.js';
 

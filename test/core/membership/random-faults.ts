@@ -1,6 +1,6 @@
 /** Swarm testing: each seed injects its own mix of faults. Then all faults are healed, and every package must run again. */
 import type { Ms } from '../../../src/core/input.js';
-import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../../src/core/membership/replication/cluster-state.js';
 import type { SimNode } from './sim-node.js';
 import { Arena, InvariantViolation, type ClusterMode } from './arena.js';
 

@@ -3,8 +3,8 @@
  * invariants.
  */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type * as quorum from '../../../src/core/membership/quorum.js';
-import { ARBITER_VOTER_NAME, type ClusterState } from '../../../src/core/membership/cluster-state.js';
+import type * as quorum from '../../../src/core/membership/voters/quorum.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import { plantedBugs, type PlantedBug } from './planted-bugs.js';
 import type { SimNode } from './sim-node.js';
@@ -13,7 +13,7 @@ import { isViolation } from './random-faults.js';
 import { Arena, type ArenaOptions, type ClusterMode } from './arena.js';
 
 vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
-vi.mock('../../../src/core/membership/quorum.js', async (original) => {
+vi.mock('../../../src/core/membership/voters/quorum.js', async (original) => {
   const real = await original<typeof quorum>();
   const { plantedBugs: bugs } = await import('./planted-bugs.js');
   const seen = (voters: ClusterState['voters']): ClusterState['voters'] =>

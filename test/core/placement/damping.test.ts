@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../src/config/cluster.js';
-import type { RecentFailoverSeries } from '../../../src/core/membership/cluster-state.js';
+import type { RecentFailoverSeries } from '../../../src/core/membership/replication/cluster-state.js';
 import { withUpdatedFailoverCounts } from '../../../src/core/placement/damping.js';
 import { decidePlacements } from '../../../src/core/placement/placement.js';
 import { updatePackageAlarms } from '../../../src/core/placement/report.js';

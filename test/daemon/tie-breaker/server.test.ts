@@ -21,7 +21,7 @@ import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.
 import type {
   ArbiterCompareAndSwapToken,
   ArbiterRegisterResponse,
-} from '../../../src/core/membership/arbiter-record.js';
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { clearArbiter } from '../../../src/daemon/arbiter-clearing.js';
 import { CONNECTIONS_MAX } from '../../../src/daemon/tie-breaker/admission.js';
 import { startTieBreaker, type RunningTieBreaker } from '../../../src/daemon/tie-breaker/server.js';

@@ -10,7 +10,7 @@ import {
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,
   buildFenceAgentRun,
-} from '../../../src/core/membership/fence-agent.js';
+} from '../../../src/core/membership/fencing/fence-agent.js';
 import { programs, type Programs } from './inside-program.js';
 
 const METADATA = `<?xml version="1.0" ?>

@@ -35,8 +35,12 @@ import {
   type ArbiterDiskSpec,
 } from '../../../drivers/arbiter/disk/preparation.js';
 import { supportsDirectIo } from './direct-io.js';
-import type { ArbiterAnswer, ArbiterDiskBlock, DiskRequest } from '../../../src/core/membership/arbiter-record.js';
-import type { ClusterState } from '../../../src/core/membership/cluster-state.js';
+import type {
+  ArbiterAnswer,
+  ArbiterDiskBlock,
+  DiskRequest,
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
+import type { ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
 
 const KEY = deriveDiskKey(Buffer.alloc(32, 7));
 const OTHER = deriveDiskKey(Buffer.alloc(32, 8));

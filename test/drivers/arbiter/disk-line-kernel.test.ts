@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import { initializeArbiterDisks } from '../../../drivers/arbiter/disk/preparation.js';
 import { supportsDirectIo } from './direct-io.js';
-import type { ArbiterAnswer } from '../../../src/core/membership/arbiter-record.js';
+import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
 const TYPESCRIPT = fileURLToPath(new URL('../linux/typescript.js', import.meta.url));
 const CASES = fileURLToPath(new URL('./inside-disk-line.ts', import.meta.url));

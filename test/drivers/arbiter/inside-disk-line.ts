@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, readlinkSync, utimesSync, writeFileSync } fr
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DiskArbiterClient } from '../../../drivers/arbiter/disk/disk-client.js';
-import type { ArbiterAnswer, DiskRequest } from '../../../src/core/membership/arbiter-record.js';
+import type { ArbiterAnswer, DiskRequest } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
 const folder = process.argv[3]!;
 const keyFile = join(folder, 'key');

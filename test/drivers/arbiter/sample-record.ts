@@ -1,4 +1,4 @@
-import type { ArbiterRecord } from '../../../src/core/membership/arbiter-record.js';
+import type { ArbiterRecord } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
 /** Returns a complete arbiter record whose heartbeat counter is `beat`. */
 export const sampleArbiterRecord = (beat: number): ArbiterRecord => ({

@@ -17,7 +17,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import { encodeNewSlotFile, SECTOR_BYTES } from '../../../drivers/linux/state-slots.js';
 import { readDurableState, StateStore, type StateWriteCompletedInput } from '../../../drivers/linux/state-store.js';
 import { isProgramInPath } from '../../../drivers/program.js';
-import { TEST_WRITE_ID } from '../../../src/core/membership/disk-test.js';
+import { TEST_WRITE_ID } from '../../../src/core/membership/peers/disk-test.js';
 import { asRoot } from './inside.js';
 
 const root = mkdtempSync(join(tmpdir(), 'baton-state-'));

@@ -6,7 +6,11 @@ import { SimulatedEtcdClient } from '../../../drivers/simulator/arbiter-calls.js
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
-import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../../src/core/membership/arbiter-record.js';
+import type {
+  ArbiterAnswer,
+  ArbiterRecord,
+  ArbiterRequest,
+} from '../../../src/core/membership/arbiter/arbiter-record.js';
 
 const WITHIN_MS = 1000;
 const RECORD: ArbiterRecord = {

@@ -4,7 +4,7 @@ import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metad
 import type { Cluster, FenceAgent } from '../../../src/config/cluster.js';
 import { checkFenceAgent, checkFenceChainsFullyIsolate } from '../../../src/host/quorum/fence-findings.js';
 import { fenceAgentTraits } from '../../../src/host/quorum/fence-traits.js';
-import { fenceAgentTimeoutMs } from '../../../src/core/membership/fence-agent.js';
+import { fenceAgentTimeoutMs } from '../../../src/core/membership/fencing/fence-agent.js';
 
 const parameter = (name: string, preset?: string, change: Partial<AgentParameter> = {}): AgentParameter => ({
   name,

@@ -12,9 +12,9 @@ import { type DecisionInputs, isDeepEqual } from '../../equality.js';
 import { PART_KIND } from '../../wire/part.js';
 import { decodeProbeRequest, decodeProbeResult } from '../../wire/address-probe.js';
 import type { Input, Ms } from '../../input.js';
-import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
-import { maintenanceLeaseEnd } from '../../membership/maintenance.js';
-import { DAEMON_RESTART_GRACE_MS } from '../../membership/restart.js';
+import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
+import { maintenanceLeaseEnd } from '../../membership/leases/maintenance.js';
+import { DAEMON_RESTART_GRACE_MS } from '../../membership/leases/restart.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import {

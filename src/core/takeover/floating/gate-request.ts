@@ -14,7 +14,7 @@ import { backOffDelayMs } from '../../back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';
-import { tolerantNodeTimeoutMs } from '../../membership/lease-duration.js';
+import { tolerantNodeTimeoutMs } from '../../membership/leases/lease-duration.js';
 import { isListed } from '../../lookup.js';
 
 const RETRY_FIRST: Ms = 5;

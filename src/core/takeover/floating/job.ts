@@ -13,7 +13,7 @@
  */
 import { isRoutedNet } from '../../routed.js';
 import type { Cause } from '../../cause.js';
-import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/cluster-state.js';
+import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { logEvent, recordDecision } from '../alarms.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
@@ -37,7 +37,7 @@ import { mayAcceptThroughRelay } from '../relay/written-rules.js';
 import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
-import { exclusivePackages } from '../../membership/exclusive.js';
+import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 
 export function initializePackageJobs({ cluster, jobs }: TakeoverContext['env'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };

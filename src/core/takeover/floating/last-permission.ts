@@ -3,7 +3,7 @@
  * addresses. While that stays the same, no new evaluation is needed.
  */
 import type { Ms } from '../../input.js';
-import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
+import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { PermissionToServePackages } from '../context.js';
 import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';

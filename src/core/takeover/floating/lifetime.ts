@@ -4,7 +4,7 @@
  * the setting `fence: lifetime`, no address outlives the lease.
  */
 import type { Address, Ms } from '../../input.js';
-import { MAINTENANCE_ADDRESS_LIFETIME_S } from '../../membership/maintenance.js';
+import { MAINTENANCE_ADDRESS_LIFETIME_S } from '../../membership/leases/maintenance.js';
 import type { TakeoverContext } from '../context.js';
 import { FLOATING_LIFETIME_S } from '../floating-address.js';
 

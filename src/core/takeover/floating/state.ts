@@ -1,7 +1,7 @@
 /** Defines the state of this node's floating addresses, as plain data. */
 import type { DecisionInputs } from '../../equality.js';
 import type { Address, Ms } from '../../input.js';
-import type { StateVersion } from '../../membership/cluster-state.js';
+import type { StateVersion } from '../../membership/replication/cluster-state.js';
 import type { GateRelay } from '../../relay.js';
 import type {
   AddressProbesForPeersState,
@@ -10,7 +10,7 @@ import type {
   AnnouncementVerificationState,
 } from '../announce/state.js';
 import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState } from '../mac/state.js';
-import type { PeerRelease } from '../../membership/exclusive.js';
+import type { PeerRelease } from '../../membership/fencing/exclusive.js';
 
 /**
  * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all floating addresses

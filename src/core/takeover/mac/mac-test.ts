@@ -21,7 +21,7 @@ import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js
 import { PART_KIND } from '../../wire/part.js';
 import { decodeMacTest, encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
 import type { Input, Ms } from '../../input.js';
-import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
+import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { parseAddressClaim } from '../claim.js';
 import type { TakeoverContext } from '../context.js';

@@ -2,8 +2,8 @@
 import type { Cause } from '../../cause.js';
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { ProgramRun } from '../../input.js';
-import { formatStateVersion } from '../../membership/cluster-state.js';
-import { placementReasons } from '../../membership/reasons.js';
+import { formatStateVersion } from '../../membership/replication/cluster-state.js';
+import { placementReasons } from '../../membership/replication/reasons.js';
 import { ocfEnvironment } from '../../placement/ocf.js';
 import { programTimeoutMs, type ProgramTimeouts } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';

@@ -6,7 +6,7 @@
  */
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { exclusivePackages } from '../../membership/exclusive.js';
+import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import type { TakeoverContext } from '../context.js';
 import { terminateRun, discardProgramRunRecord, probeStandbyProgram } from './commands.js';
 import { interpretProgramProbe } from './result.js';

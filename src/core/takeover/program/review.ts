@@ -4,7 +4,7 @@
  */
 import { isHeld, nextHold } from '../../avoidance.js';
 import type { Ms } from '../../input.js';
-import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
+import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { backOffDelayMs } from '../../back-off.js';

@@ -8,8 +8,8 @@
  */
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { BLANK_VERSION, compareVersions } from '../../membership/cluster-state.js';
-import { exclusivePackages } from '../../membership/exclusive.js';
+import { BLANK_VERSION, compareVersions } from '../../membership/replication/cluster-state.js';
+import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import { programsInStartOrder } from '../../placement/programs.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

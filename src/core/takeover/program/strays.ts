@@ -9,7 +9,7 @@
  */
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import type { ClusterState } from '../../membership/cluster-state.js';
+import type { ClusterState } from '../../membership/replication/cluster-state.js';
 import { logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasValidLease } from '../serving-permission.js';

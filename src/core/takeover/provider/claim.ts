@@ -9,7 +9,7 @@
 import type { Cause } from '../../cause.js';
 import type { Ms } from '../../input.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
-import { formatStateVersion } from '../../membership/cluster-state.js';
+import { formatStateVersion } from '../../membership/replication/cluster-state.js';
 import type { ProviderAnswer } from '../../provider-command.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../back-off.js';

@@ -2,7 +2,7 @@
 import type { Input, Ms } from '../../input.js';
 import { lastOutputLineAsErrorSuffix } from '../../journal.js';
 import { findPackage } from '../../lookup.js';
-import { compareVersions, type ClusterState } from '../../membership/cluster-state.js';
+import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../relay.js';
 import { secretsInCommand } from '../../secret.js';
 import type { PackageStatus } from '../../status.js';

@@ -10,7 +10,7 @@
  */
 import type { Input, Ms } from '../../input.js';
 import { findPackage } from '../../lookup.js';
-import { recordPathTestResult, relayPathKey, relayPathsOf } from '../../membership/relay-paths.js';
+import { recordPathTestResult, relayPathKey, relayPathsOf } from '../../membership/moves/relay-paths.js';
 import { otherNodeNames, type MembershipState } from '../../membership/state.js';
 import { retainEntries } from '../../removed-names.js';
 import { PART_KIND } from '../../wire/part.js';

@@ -1,6 +1,6 @@
 /** Determines how a relayed move changes what the membership stage allows this node to serve. */
-import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
-import { isRelayed } from '../../membership/relayed-move.js';
+import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
+import { isRelayed } from '../../membership/moves/relayed-move.js';
 import type { TakeoverContext } from '../context.js';
 import { isBeforeSwitch } from './state.js';
 

@@ -3,8 +3,8 @@
  * this node has something to do with such a move.
  */
 import type { Input, Ms } from '../../input.js';
-import { compareVersions } from '../../membership/cluster-state.js';
-import { relayedMoves } from '../../membership/relayed-move.js';
+import { compareVersions } from '../../membership/replication/cluster-state.js';
+import { relayedMoves } from '../../membership/moves/relayed-move.js';
 import type { GateRelay } from '../../relay.js';
 import { retainEntries } from '../../removed-names.js';
 import { startAnnouncementBurst } from '../announce/announce.js';

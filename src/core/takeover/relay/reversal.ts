@@ -5,8 +5,8 @@
  *   new node   returning ──"returning"──▶        tracking ──▶ forwarding and draining
  *   old node   forwarding and draining ──"draining"──▲            └──"switched"──▶ holds the addresses, returning
  */
-import { compareVersions, type Placement } from '../../membership/cluster-state.js';
-import { isRelayed } from '../../membership/relayed-move.js';
+import { compareVersions, type Placement } from '../../membership/replication/cluster-state.js';
+import { isRelayed } from '../../membership/moves/relayed-move.js';
 import type { TakeoverContext } from '../context.js';
 import type { IncomingRelay, OutgoingRelay } from './state.js';
 

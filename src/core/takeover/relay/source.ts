@@ -10,12 +10,12 @@
  * Before the switch, the node can abandon the relay and release the package as in an ordinary move.
  */
 import type { Cause } from '../../cause.js';
-import { compareVersions } from '../../membership/cluster-state.js';
-import type { RelayedPlacement } from '../../membership/relayed-move.js';
+import { compareVersions } from '../../membership/replication/cluster-state.js';
+import type { RelayedPlacement } from '../../membership/moves/relayed-move.js';
 import type { Ms } from '../../input.js';
 import { findPackage } from '../../lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
-import { placementReasons } from '../../membership/reasons.js';
+import { placementReasons } from '../../membership/replication/reasons.js';
 import { RELAY_LINGER_MS } from '../../relay.js';
 import { logEvent } from '../alarms.js';
 import { forwardingMs } from '../../relay.js';

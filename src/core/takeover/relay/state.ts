@@ -1,7 +1,7 @@
 /** Defines this node's state for the relayed moves that it takes part in, as plain data. */
 import type { Cause } from '../../cause.js';
 import type { Ms } from '../../input.js';
-import type { StateVersion } from '../../membership/cluster-state.js';
+import type { StateVersion } from '../../membership/replication/cluster-state.js';
 import type { ConnectionsCounted, DrainOutcome } from '../../relay.js';
 import type { DestinationStep, SourceStep } from '../../wire/relay-report.js';
 import type { PathTestOutcome } from './path-state.js';

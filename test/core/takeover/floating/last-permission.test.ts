@@ -3,7 +3,7 @@
  * to be checked again.
  */
 import { expect, it } from 'vitest';
-import type { ClusterState } from '../../../../src/core/membership/cluster-state.js';
+import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
 import {
   isSamePermissionToServe,

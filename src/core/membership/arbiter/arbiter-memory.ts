@@ -1,0 +1,47 @@
+/**
+ * The newest state that this node has seen in a tie-breaker or etcd. If the arbiter later shows an older state, it was
+ * restored from a backup and may have forgotten its votes and acknowledgments. Rule A6 then requires it to be ignored,
+ * until it is registered as a new voter or shows the newer state again.
+ */
+import type { ArbiterCompareAndSwapToken, ArbiterRegisterResponse } from './arbiter-record.js';
+import { compareVersions, type StateVersion } from '../replication/cluster-state.js';
+
+export interface LastSeenArbiterState {
+  storageId: string;
+  stamp: ArbiterCompareAndSwapToken;
+  term: number;
+  beat: number;
+  version: StateVersion;
+}
+
+type RegisterContents = Extract<ArbiterRegisterResponse, { outcome: 'done' | 'refused' }>;
+
+/** Describes how the arbiter's state has gone backward compared with `known`. Returns null if it has not. */
+export function describeArbiterRollback(
+  known: LastSeenArbiterState | null,
+  { stamp, record }: RegisterContents,
+): string | null {
+  if (known?.storageId !== record.storageId) return null;
+  const { version } = record.document;
+  if (record.term < known.term) return `its election term went back from ${known.term} to ${record.term}`;
+  if (compareVersions(version, known.version) < 0)
+    return `its cluster state went back from version ${versionText(known.version)} to ${versionText(version)}`;
+  if (record.beat < known.beat) return `its write counter went back from ${known.beat} to ${record.beat}`;
+  if (stamp.created === known.stamp.created && isLess(stamp.modified, known.stamp.modified))
+    return `its revision went back from ${known.stamp.modified} to ${stamp.modified}`;
+  return null;
+}
+
+export function snapshotArbiter({ stamp, record }: RegisterContents): LastSeenArbiterState {
+  const { storageId, term, beat, document } = record;
+  return { storageId, stamp, term, beat, version: document.version };
+}
+
+function versionText({ term, revision }: StateVersion): string {
+  return `${term}.${revision}`;
+}
+
+/** Compares two decimal strings that have no leading zeros. */
+function isLess(a: string, b: string): boolean {
+  return a.length === b.length ? a < b : a.length < b.length;
+}

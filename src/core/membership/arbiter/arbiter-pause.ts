@@ -1,0 +1,55 @@
+/**
+ * Lets a coordinator that lost its majority during a pause of the arbiter continue in the same term (rule A11). It steps
+ * down as usual, so that it keeps no other node from campaigning, but remembers what it knew as coordinator. Resuming is
+ * as safe as the end of a stall: the term has no other coordinator, and every lease still needs new acknowledgments.
+ */
+import { ARBITER_VOTER_NAME, compareVersions } from '../replication/cluster-state.js';
+import { mayActAsCoordinator } from '../replication/durable.js';
+import { isQuorum } from '../voters/quorum.js';
+import { majorityLeaseEnd } from '../elections/role.js';
+import {
+  clusterStateVersionInRecord,
+  selfVoterKey,
+  type ArbiterState,
+  type CoordinatorState,
+  type MembershipContextWithoutActions,
+  type VoterKey,
+} from '../state.js';
+
+/**
+ * Remembers the coordinator's state when its majority lease expires. A coordinator that has had no majority since it was
+ * elected or resumed does not resume, or an arbiter that can only be read would let it remain coordinator.
+ */
+export function suspendOffice({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
+  const { arbiter, record, heardAt } = state;
+  if (arbiter === null || majorityLeaseEnd(env, state, election) <= election.since) return;
+  const version = clusterStateVersionInRecord(record);
+  arbiter.suspended = { election, term: record.term, version, heardAt, digest: env.cluster.digest };
+}
+
+/** Returns whether this node has stepped down, and has since seen no other term, state, coordinator or configuration. */
+export function hasSuspendedOffice({ env, state }: MembershipContextWithoutActions): boolean {
+  const { arbiter, record, heardAt, election } = state;
+  const suspended = arbiter?.suspended;
+  if (suspended === undefined || election.role === 'coordinator' || suspended.term !== record.term) return false;
+  if (compareVersions(suspended.version, clusterStateVersionInRecord(record)) !== 0) return false;
+  return suspended.heardAt === heardAt && suspended.digest === env.cluster.digest;
+}
+
+/** Resumes if possible. The caller has already adopted any higher term or newer state from the arbiter's answer. */
+export function resumeOffice(context: MembershipContextWithoutActions, arbiter: ArbiterState): void {
+  const { state, now } = context;
+  const election = hasSuspendedOffice(context) ? arbiter.suspended!.election : null;
+  delete arbiter.suspended;
+  if (election === null || !mayActAsCoordinator(context)) return;
+  const isPresent = (voter: VoterKey): boolean => {
+    const [name = '', storageId] = voter.split('/');
+    if (name === ARBITER_VOTER_NAME) return storageId === arbiter.storageId;
+    return voter === selfVoterKey(context) || state.peers[name]?.health === 'alive';
+  };
+  if (!isQuorum(state.record.document!.voters, isPresent)) return;
+  // As after an election, a node counts as silent only from now on, because it had no append to answer (rule C6b).
+  state.election = { ...election, since: now, wantedSince: now, answered: {}, roundWanted: true };
+  state.tries = 0;
+  state.coordinatorHeardAt = now;
+}

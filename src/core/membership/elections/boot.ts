@@ -1,0 +1,101 @@
+/**
+ * Keeps a node that has booted from relying on its own vote alone, or on voters that have shrunk to a minority (rule
+ * E11). While it was off, an operator may have forced the other nodes to run without it.
+ *
+ * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
+ * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
+ */
+import type { Input, Ms } from '../../input.js';
+import { ARBITER_VOTER_NAME, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
+import { currentLeaseEnd } from '../leases/lease.js';
+import { isQuorum } from '../voters/quorum.js';
+import { isArbiterReached } from '../voters/reachable-voters.js';
+import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
+import { eligibleNodeNames } from '../voters/voters.js';
+import { hasVotingArbiter } from '../../arbiter-location.js';
+
+/** The content of `boot.json` in the run directory. */
+interface BootMark {
+  format: 1;
+  /** Whether this node has had a lease, or an operator has forced it, since its host booted. */
+  hasJoined: boolean;
+  wasRolledBack?: true;
+  /** While this node is a newcomer, the host's uptime when its first daemon started. */
+  newcomerSinceUptimeMs?: Ms;
+}
+
+export function saveBootMark({ state: { newcomer, wasRolledBack }, out }: MembershipContext, hasJoined: boolean): void {
+  const boot: BootMark = { format: 1, hasJoined, ...(newcomer && { newcomerSinceUptimeMs: newcomer.sinceUptimeMs }) };
+  if (wasRolledBack) boot.wasRolledBack = true;
+  out.push({ kind: 'persist', record: { boot } });
+}
+
+export function detectBoot(
+  context: MembershipContext,
+  { bootMark, run, hostUpMs }: Extract<Input, { kind: 'started' }>,
+): void {
+  const { state, now } = context;
+  if (bootMark === undefined) return;
+  const mark: Partial<BootMark> | null = bootMark;
+  const sinceUptimeMs = mark === null && run === null ? hostUpMs : mark?.newcomerSinceUptimeMs;
+  if (state.kind === 'solo' && typeof sinceUptimeMs === 'number')
+    state.newcomer = { since: now - Math.max(0, hostUpMs - sinceUptimeMs), sinceUptimeMs };
+  // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
+  if (mark === null ? run !== null : mark.hasJoined === true) return;
+  state.hasBooted = true;
+  if (mark?.wasRolledBack === true) state.wasRolledBack = true;
+  if (mark === null) saveBootMark(context, false);
+}
+
+export function endBootWait(context: MembershipContext): void {
+  if (!context.state.hasBooted) return;
+  delete context.state.hasBooted;
+  delete context.state.wasRolledBack;
+  saveBootMark(context, true);
+}
+
+export function endNewcomerStatus(context: MembershipContext): void {
+  if (context.state.newcomer === undefined) return;
+  delete context.state.newcomer;
+  saveBootMark(context, !context.state.hasBooted);
+}
+
+export function endBootWaitIfLeased(context: MembershipContext): void {
+  if (context.state.hasBooted && currentLeaseEnd(context) !== null) endBootWait(context);
+}
+
+/**
+ * Rule E11: returns the configured voters for which this node waits before it campaigns. The list is empty if it need
+ * not wait.
+ */
+export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
+  const { env, state } = context;
+  if (!state.hasBooted || env.cluster.nodes.length === 1) return [];
+  const forced = nodesForcedWithoutThisNode(context, document);
+  if (forced.length > 0) return forced;
+  const configured = [
+    ...eligibleNodeNames(env, document),
+    ...(hasVotingArbiter(env.cluster) ? [ARBITER_VOTER_NAME] : []),
+  ];
+  const unheard = configured.filter((name) => !isHeard(context, name));
+  const isOnlyVoter = isQuorum(document.voters, (voter) => voter === selfVoterKey(context));
+  // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.
+  const isEnough = 2 * unheard.length < configured.length + (isOnlyVoter ? 0 : 1);
+  return isEnough ? [] : unheard;
+}
+
+/** A newer cluster state on the arbiter needs no such test, because this node adopts it (rule A1). */
+export function nodesForcedWithoutThisNode(
+  { state }: MembershipContextWithoutActions,
+  { version }: ClusterState,
+): string[] {
+  return Object.entries(state.peers).flatMap(([name, { standing }]) =>
+    standing !== null && isAfterForce(standing.version, version) ? name : [],
+  );
+}
+
+function isHeard({ env, state }: MembershipContextWithoutActions, name: string): boolean {
+  if (name === ARBITER_VOTER_NAME) return isArbiterReached(state);
+  const peer = state.peers[name];
+  return name === env.self.name || (peer?.health === 'alive' && peer.standing !== null);
+}

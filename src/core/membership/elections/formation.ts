@@ -1,0 +1,205 @@
+/** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
+import type { Cause } from '../../cause.js';
+import type { NodeEnvironment } from '../../environment.js';
+import { arbiterVoterKey, initializeArbiter, canArbiterVote } from '../arbiter/arbiter.js';
+import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
+import { localConfigDigestAndLeaseExpiry } from '../leases/lease-config.js';
+import {
+  ARBITER_VOTER_NAME,
+  compareVersions,
+  FORCED_TERMS,
+  formatStateVersion,
+  type ClusterState,
+  type OperatorOverrides,
+  type StateVersion,
+  type Voter,
+} from '../replication/cluster-state.js';
+import { adoptClusterState, isRecordOnDisk } from '../replication/durable.js';
+import { becomeFollower, majorityLeaseEnd } from './role.js';
+import { isQuorum } from '../voters/quorum.js';
+import { inlineOrChunkClusterState } from '../replication/outbox.js';
+import {
+  NEVER,
+  otherNodeNames,
+  packageNames,
+  selfVoter,
+  clusterStateVersionInRecord,
+  voterKey,
+  type VoterKey,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from '../state.js';
+import { hasVotingArbiter } from '../../arbiter-location.js';
+
+const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
+
+/**
+ * Returns the nodes that prevent a new cluster from being formed, because they are absent or already have a cluster
+ * state.
+ */
+export function nodesBlockingFormation({ env, state }: MembershipContextWithoutActions): string[] {
+  return otherNodeNames(env).filter((node) => {
+    const { health, standing } = state.peers[node] ?? {};
+    return health !== 'alive' || !standing || standing.version.term >= 0;
+  });
+}
+
+export function initialClusterState(env: NodeEnvironment, version: StateVersion, voters: Voter[]): ClusterState {
+  const nowhere = { node: null, epoch: version, state: 'run' as const };
+  const placements = Object.fromEntries(packageNames(env).map((name) => [name, nowhere]));
+  return {
+    version,
+    voters: { next: voters },
+    placements,
+    orders: NO_ORDERS,
+    ...localConfigDigestAndLeaseExpiry(env),
+  };
+}
+
+/** Forms the cluster if this node has the lowest name, every node is present and has no state, and the arbiter is empty. */
+export function formClusterIfAllPresent(context: MembershipContext): void {
+  const { env, state, now } = context;
+  if (state.record.document !== null || !isRecordOnDisk(state)) return;
+  if (otherNodeNames(env).some((node) => node < env.self.name) || nodesBlockingFormation(context).length > 0) return;
+  const voters = presentVoters(context);
+  const { arbiter } = state;
+  if (arbiter === null) {
+    adoptClusterState(context, initialClusterState(env, { term: 0, revision: 0 }, voters));
+    return logClusterFormed(context, 'all-present');
+  }
+  if (!arbiter.missing || arbiter.question !== null || now < arbiter.pauseUntil) return;
+  const first = (storageId: string): ClusterState =>
+    initialClusterState(
+      env,
+      { term: 0, revision: 0 },
+      hasVotingArbiter(env.cluster) ? [...voters, { name: ARBITER_VOTER_NAME, storageId }] : voters,
+    );
+  // Write the first cluster state to the arbiter. This node then adopts it from the arbiter's answer, like every other
+  // node that reads it.
+  initializeArbiter(context, arbiter, first, { for: 'formation' });
+}
+
+export function logClusterFormed({ env, state, now, out }: MembershipContext, cause: Cause): void {
+  const { document } = state.record;
+  const voters = document?.voters.next.map(({ name }) => name) ?? [];
+  const evidence = {
+    version: formatStateVersion(clusterStateVersionInRecord(state.record)),
+    voters,
+    by: env.self.name,
+  };
+  out.push({ kind: 'journal', entry: { at: now, event: 'formed', cause, evidence } });
+  state.electAt = Math.min(state.electAt, now + env.cluster.timing.heartbeatMs);
+}
+
+/** Returns the eligible voters that are present: this node and the live peers that have not been removed. */
+function presentVoters(context: MembershipContextWithoutActions): Voter[] {
+  const { env, state } = context;
+  const removed = state.record.document?.orders.removedNodes ?? [];
+  const peers = otherNodeNames(env).flatMap((name) => {
+    const { health, standing } = state.peers[name] ?? {};
+    return health === 'alive' && standing ? [{ name, storageId: standing.storageId }] : [];
+  });
+  return [selfVoter(context), ...peers.filter(({ name }) => !removed.includes(name))].sort((a, b) =>
+    a.name < b.name ? -1 : 1,
+  );
+}
+
+/**
+ * Sends the first cluster state to its voters that have no state yet. Every node that has it does so until there is a
+ * coordinator.
+ */
+export function distributeInitialState({ env, state, now }: MembershipContextWithoutActions): void {
+  const document = state.durable?.document;
+  if (!document || document.version.revision !== 0 || state.election.role === 'coordinator' || !isRecordOnDisk(state))
+    return;
+  if (now < state.spreadAt) return;
+  const { heartbeatMs } = env.cluster.timing;
+  for (const { name, storageId } of document.voters.next) {
+    const { health, standing } = state.peers[name] ?? {};
+    if (health !== 'alive' || standing?.storageId !== storageId || standing.version.term >= 0) continue;
+    inlineOrChunkClusterState(state, name, document, { founds: true, term: state.record.term });
+    state.spreadAt = now + heartbeatMs;
+  }
+}
+
+/**
+ * If enough voters are present but there is no coordinator after this many `nodeTimeout` periods, the election counts
+ * as stuck.
+ */
+const UNELECTED_TIMEOUTS = 10;
+
+/** Returns the reason why the cluster may not be force-started now, or null if it may. */
+export function whyForceStartIsRefused({ env, state, now }: MembershipContextWithoutActions): string | null {
+  const { nodeTimeoutMs } = env.cluster.timing;
+  const { election, coordinator } = state;
+  const hasCoordinator =
+    election.role !== 'coordinator' && now - (coordinator === null ? NEVER : state.coordinatorHeardAt) < nodeTimeoutMs;
+  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election)))
+    return `--force is not needed: the cluster has a quorum, and ${coordinator ?? env.self.name} is its coordinator`;
+  if (!isRecordOnDisk(state))
+    return 'the state directory cannot be written. Free some space or repair the file system first';
+  const newer = otherNodeNames(env).find((name) => {
+    const { health, standing } = state.peers[name] ?? {};
+    return (
+      health === 'alive' && standing && compareVersions(standing.version, clusterStateVersionInRecord(state.record)) > 0
+    );
+  });
+  return newer === undefined
+    ? null
+    : `${newer} has a newer cluster state than this node. Run the command on ${newer} instead`;
+}
+
+/** Returns the cluster state without the marks of `quorum: none`. */
+export function withQuorum(document: ClusterState): ClusterState {
+  const content = { ...document };
+  delete content.alone;
+  delete content.toQuorum;
+  return content;
+}
+
+/**
+ * Rule P3: forces a cluster state whose term is above all known terms and whose voters are the ones present. Returns
+ * the reason for a refusal, or null.
+ */
+export function forceClusterState(context: MembershipContext): string | null {
+  const { env, state, now } = context;
+  const refusal = whyForceStartIsRefused(context);
+  if (refusal !== null) return refusal;
+  const { nodeTimeoutMs } = env.cluster.timing;
+  const stored = state.record.document;
+  const wasHeldBack =
+    now < state.patientUntil || (stored !== null && votersAwaitedAfterBoot(context, stored).length > 0);
+  const hasWaited = !wasHeldBack && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
+  state.patientUntil = now;
+  endBootWait(context);
+  const voters = presentVoters(context);
+  const arbiter = arbiterVoterKey(state);
+  const hasArbiter = arbiter !== null && now - state.arbiter!.answeredAt < 2 * nodeTimeoutMs && canArbiterVote(state);
+  if (hasArbiter && hasVotingArbiter(env.cluster))
+    voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
+  // A node that has lost its state continues from the arbiter's copy.
+  const document = stored ?? state.arbiter?.seen?.record.document ?? null;
+  const present = voters.map(voterKey);
+  state.electAt = Math.min(state.electAt, now);
+  const isPresent = (voter: VoterKey): boolean => present.includes(voter);
+  if (document !== null && document.alone !== true && isQuorum(document.voters, isPresent)) {
+    const names = voters
+      .map(({ name }) => name)
+      .filter((name) => name !== env.self.name && name !== ARBITER_VOTER_NAME);
+    return hasWaited && names.length > 0
+      ? `no coordinator was elected although this node can reach ${names.join(', ')}. Run baton status there to see whether the state directory is writable, or stop batond there and repeat this command`
+      : null;
+  }
+  const terms = Object.values(state.peers).map(({ standing }) => standing?.term ?? 0);
+  const term = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms) + FORCED_TERMS;
+  const version = { term, revision: 0 };
+  if (state.election.role !== 'follower') becomeFollower(context);
+  adoptClusterState(
+    context,
+    document === null
+      ? initialClusterState(env, version, voters)
+      : { ...withQuorum(document), version, voters: { next: voters }, lentVoters: undefined },
+  );
+  logClusterFormed(context, 'forced');
+  return null;
+}

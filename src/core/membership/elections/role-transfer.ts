@@ -1,0 +1,157 @@
+/**
+ * Passes the coordinator's role to the active node, so that the loss of a standby needs no election (rules H1 to H3).
+ * The term stays the same and nothing waits for a disk, so no lease has a gap.
+ *
+ *   active node   `seeksRole`, reply ──▶                              coordinator ──append──▶
+ *   coordinator                          grant, follower ──transfer──▶
+ */
+import type { MembershipInputDropReason } from '../../cause.js';
+import type { Ms } from '../../input.js';
+import type { RoleTransferMessage } from '../../wire/membership-message.js';
+import { packageCountsByNode, runsAnyPackage } from './active-nodes.js';
+import { compareVersions } from '../replication/cluster-state.js';
+import { appendClusterState } from '../replication/commit.js';
+import { becomeCoordinator } from '../replication/coordinator.js';
+import { isRecordOnDisk } from '../replication/durable.js';
+import { retransmitMs } from '../replication/follower.js';
+import { matchesLocalConfig, maxLeaseExpiryMs } from '../leases/lease-config.js';
+import { applyPendingGrants } from '../leases/lease.js';
+import { leaseMs } from '../leases/lease-duration.js';
+import { localHealthFlags } from '../peers/node-fitness.js';
+import { enqueueWithoutWaitingForDisk } from '../replication/outbox.js';
+import { hasStoredVersion, majorityLeaseEnd, resetElectionTimer, updateCoordinatorLease } from './role.js';
+import {
+  FAR_FUTURE,
+  NEVER,
+  otherNodeNames,
+  selfVoter,
+  clusterStateVersionInRecord,
+  type CoordinatorState,
+  type CoordinatorWork,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from '../state.js';
+import { reachesMajority } from '../voters/reachable-voters.js';
+
+/** A node that could not reach a majority with the role waits for this many `nodeTimeout`s before it asks again. */
+const RETRY_TIMEOUTS = 300;
+
+/** Rule H1: returns whether this follower should ask for the role. */
+export function shouldSeekRole(context: MembershipContextWithoutActions): boolean {
+  const { env, state, now } = context;
+  const { document } = state.record;
+  if (state.election.role !== 'follower' || state.coordinator === null || document === null) return false;
+  const counts = packageCountsByNode(document);
+  if (!counts.has(env.self.name) || counts.has(state.coordinator) || !runsAnyPackage(context)) return false;
+  if (state.leaving || state.restart || now < (state.roleTaken?.retryAt ?? NEVER)) return false;
+  const { cannotStore, losesLease } = localHealthFlags(env, state);
+  return !cannotStore && !losesLease && (state.kind === 'solo' || reachesMajority(context, document));
+}
+
+/** Returns the node with the most packages among those that ask for the role, if this coordinator has no package. */
+function chooseSuccessor({ env, state }: MembershipContextWithoutActions): string | null {
+  const { document } = state.record;
+  if (state.election.role !== 'coordinator' || document === null) return null;
+  const counts = packageCountsByNode(document);
+  if (counts.has(env.self.name)) return null;
+  let best: string | null = null;
+  for (const name of otherNodeNames(env)) {
+    const peer = state.peers[name];
+    if (peer?.health !== 'alive' || !peer.healthFlags.seeksRole) continue;
+    if ((counts.get(name) ?? 0) > (counts.get(best ?? '') ?? 0)) best = name;
+  }
+  return best;
+}
+
+/** Returns whether this node is about to pass the role on, or has yet to hear that its successor took it. */
+export function isPassingRole(context: MembershipContextWithoutActions): boolean {
+  return context.state.roleOffer !== undefined || chooseSuccessor(context) !== null;
+}
+
+/** Rule H2: passes the role on if a node asks for it and nothing is in progress, and repeats that message. */
+export function transferRoleIfDue(context: MembershipContext, work: () => CoordinatorWork): void {
+  const { env, state, now } = context;
+  const { election } = state;
+  if (election.role !== 'coordinator') return repeatOffer(context);
+  if (state.roleTaken && election.inheritedLeaseEnd !== undefined && now < majorityLeaseEnd(env, state, election))
+    state.roleTaken.retryAt = NEVER;
+  const to = chooseSuccessor(context);
+  if (to === null || !hasJustRenewed(context, election, to) || !isNothingInProgress(context, election)) return;
+  const quietMs = now - (election.proposedAt ?? election.since);
+  if (state.leaving ? work() === 'pending' : quietMs < env.cluster.timing.nodeTimeoutMs || work() !== 'none') return;
+  const { incarnation, sequence } = election.answered[to]!;
+  const { term } = state.record;
+  updateCoordinatorLease(context, election);
+  state.election = { role: 'follower' };
+  state.coordinator = to;
+  state.coordinatorHeardAt = state.heardAt = now;
+  resetElectionTimer(context);
+  if (state.leaving) state.departureUnseenSince = state.sequence;
+  const echo = { incarnation, sequence };
+  state.roleOffer = { to, message: { kind: 'transfer', term, echo, version: election.committed }, sentAt: NEVER };
+  repeatOffer(context);
+}
+
+/** With fresh leases, there is time for an election if the transfer is lost. */
+function hasJustRenewed({ env, state, now }: MembershipContext, election: CoordinatorState, node: string): boolean {
+  const { timing } = env.cluster;
+  if (election.answered[node]?.round !== election.round || !hasStoredVersion(election, node, election.committed))
+    return false;
+  return majorityLeaseEnd(env, state, election) - now >= leaseMs(timing) - 2 * timing.heartbeatMs;
+}
+
+/** Returns whether the successor can derive everything that it must know from the cluster state and its own clock. */
+function isNothingInProgress({ env, state, now }: MembershipContext, election: CoordinatorState): boolean {
+  const document = state.record.document!;
+  const { version, voters, orders, restarts, file, placements } = document;
+  if (compareVersions(election.committed, version) !== 0 || !matchesLocalConfig(env, document)) return false;
+  if (voters.previous || orders.kept || restarts || file?.before || file?.barred) return false;
+  if (state.restart || state.unleased || document.toQuorum) return false;
+  const leasesEnd = Math.max(election.oldLeasesEnd, ...Object.values(election.leaseBounds));
+  if (leasesEnd > now + maxLeaseExpiryMs(env, document)) return false;
+  if (state.lease.end > now + leaseMs(env.cluster.timing) || election.withheld.length > 0) return false;
+  if (Object.values(state.fencing.nodes).some(({ phase }) => phase !== 'done')) return false;
+  // A new coordinator would begin the wait for a silent node again.
+  const isOnline = (node: string): boolean => state.peers[node]?.health === 'alive';
+  return Object.values(placements).every(
+    ({ node, state: ordered, giver }) => giver === undefined && (node === null || ordered === 'halt' || isOnline(node)),
+  );
+}
+
+function repeatOffer(context: MembershipContext): void {
+  const { state, now } = context;
+  const offer = state.roleOffer;
+  if (offer === undefined) return;
+  if (state.election.role !== 'follower' || state.record.term !== offer.message.term)
+    return void delete state.roleOffer;
+  if (now < nextOfferAt(context)) return;
+  enqueueWithoutWaitingForDisk(state, offer.to, offer.message, offer.sentAt !== NEVER);
+  offer.sentAt = now;
+}
+
+export function nextOfferAt({ env, state: { roleOffer } }: MembershipContextWithoutActions): Ms {
+  return roleOffer === undefined ? FAR_FUTURE : roleOffer.sentAt + retransmitMs(env);
+}
+
+/** Rule H3: takes the role over. A transfer is valid for one daemon run, and only once. */
+export function handleRoleTransfer(
+  context: MembershipContext,
+  { term, echo, version }: RoleTransferMessage,
+): MembershipInputDropReason | null {
+  const { env, state, now } = context;
+  const { document } = state.record;
+  if (term !== state.record.term || echo.incarnation !== env.incarnation) return 'transfer-stale';
+  if (echo.sequence <= (state.roleTaken?.sequence ?? 0) || state.election.role === 'coordinator')
+    return 'transfer-stale';
+  if (compareVersions(clusterStateVersionInRecord(state.record), version) !== 0 || !isRecordOnDisk(state))
+    return 'transfer-stale';
+  state.roleTaken = { sequence: state.sequence, retryAt: now + RETRY_TIMEOUTS * env.cluster.timing.nodeTimeoutMs };
+  applyPendingGrants(context);
+  const election = becomeCoordinator(context, now + maxLeaseExpiryMs(env, document), null);
+  election.committed = version;
+  election.inheritedLeaseEnd = state.lease.end;
+  // With `quorum: none`, the coordinator is the only voter.
+  if (state.kind === 'solo')
+    appendClusterState(context, election, { ...document!, voters: { next: [selfVoter(context)] } }, 'role-transferred');
+  return null;
+}

@@ -1,0 +1,50 @@
+/**
+ * Lets a machine rejoin after it was rolled back to a snapshot with memory (rule P4). Its lease and its votes may be of
+ * any age.
+ *
+ *   restored run   drops its lease ──mark in the run directory──▶ new run   adopts its peers' terms, and then votes
+ */
+import { saveBootMark } from './boot.js';
+import { compareVersions } from '../replication/cluster-state.js';
+import { becomeFollower, followHigherTerm } from './role.js';
+import {
+  clusterStateVersionInRecord,
+  NEVER,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from '../state.js';
+
+/** Gives up everything that the restored run was entitled to. The next run waits as it does after a boot (rule E11). */
+export function abandonRestoredRun(context: MembershipContext): void {
+  const { state } = context;
+  if (state.election.role !== 'follower') becomeFollower(context);
+  state.lease = { ...state.lease, end: NEVER };
+  state.grants = [];
+  delete state.restart;
+  if (state.wasRolledBack) return;
+  state.hasBooted = state.wasRolledBack = true;
+  saveBootMark(context, false);
+}
+
+/** Adopts the term of a peer's first report. A voter casts no new vote in the term that it has stored. */
+export function adoptTermAfterRollback(context: MembershipContext, node: string): void {
+  const { wasRolledBack, kind, peers } = context.state;
+  if (wasRolledBack && kind === 'voting') followHigherTerm(context, peers[node]?.standing?.term ?? 0);
+}
+
+/** Returns whether this node must not vote yet, because a running peer may still have to report its term. */
+export function awaitsTermsAfterRollback({ env, state, now }: MembershipContextWithoutActions): boolean {
+  if (!state.wasRolledBack || now - state.startedAt >= env.cluster.timing.nodeTimeoutMs) return false;
+  return Object.values(state.peers).some(({ standing }) => standing === null);
+}
+
+/** The restored cluster state may list this node as the only voter, so that nobody could refuse to elect it. */
+export function mustNotCampaignAfterRollback(context: MembershipContextWithoutActions): boolean {
+  const { wasRolledBack, peers, record } = context.state;
+  if (!wasRolledBack) return false;
+  const own = clusterStateVersionInRecord(record);
+  const isBehind = Object.values(peers).some(
+    ({ health, standing }) => health === 'alive' && standing !== null && compareVersions(standing.version, own) > 0,
+  );
+  return isBehind || awaitsTermsAfterRollback(context);
+}

@@ -1,0 +1,138 @@
+/**
+ * Implements the lease holder's side: it handles grants, tracks the lease and determines what may be served under it
+ * (rules N1 to N3, N8, C8).
+ */
+import type { MembershipInputDropReason } from '../../cause.js';
+import type { LeaseGrantMessage } from '../../wire/membership-message.js';
+import type { Ms } from '../../input.js';
+import type { NodeEnvironment } from '../../environment.js';
+import { sentAtForSequence, adoptClusterStateFromMessage } from '../replication/follower.js';
+import { compareVersions, newerVersion, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
+import { commitVersionToReportToNode, desiredPackageStateOnNode } from '../moves/handover.js';
+import { leaseMs } from './lease-duration.js';
+import { updateCoordinatorLease } from '../elections/role.js';
+import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
+import { memoizeByObject } from '../../computed-once.js';
+
+/**
+ * Handles a lease grant from the coordinator. Each grant answers a message from this node, and the lease is counted
+ * from the time at which that message was sent (rule N1).
+ */
+export function handleLeaseGrant(
+  context: MembershipContext,
+  message: LeaseGrantMessage,
+): MembershipInputDropReason | null {
+  const { env, state, now } = context;
+  const { term, echo, durationMs, need, committed } = message;
+  if (term !== state.record.term || state.election.role === 'coordinator') return 'grant-other-term';
+  const sentAt = sentAtForSequence(state, echo.sequence);
+  if (echo.incarnation !== env.incarnation || sentAt === undefined) return 'grant-unasked';
+  state.ungrantedSince = null;
+  if (echo.sequence > (state.departureUnseenSince ?? Infinity)) delete state.departureUnseenSince;
+  state.grantTookMs = now - sentAt;
+  adoptClusterStateFromMessage(context, message.document);
+  const end = sentAt + durationMs;
+  if (end > now) state.grants.push({ end, term, need, committed });
+  return null;
+}
+
+/**
+ * Rule N2: applies each grant once the cluster state that it requires is on disk. A grant's time keeps running while it
+ * waits, and a lease is only ever extended.
+ */
+export function applyPendingGrants({ state, now }: MembershipContextWithoutActions): void {
+  const { term } = state.record;
+  const durable = clusterStateVersionInRecord(state.durable);
+  const waiting = state.grants.filter((grant) => grant.term === term && grant.end > now);
+  state.grants = waiting.filter(({ need }) => compareVersions(durable, need) < 0);
+  for (const grant of waiting) {
+    if (state.grants.includes(grant)) continue;
+    const { end, committed } = grant;
+    const known = state.lease;
+    state.lease = {
+      end: Math.max(known.end, end),
+      term,
+      committed: known.term === term ? newerVersion(known.committed, committed) : committed,
+    };
+  }
+}
+
+/** Returns the time at which this node's lease ends, or null if it has no valid lease. */
+export function currentLeaseEnd(context: MembershipContextWithoutActions): Ms | null {
+  const { state, now } = context;
+  if (state.election.role === 'coordinator') updateCoordinatorLease(context, state.election);
+  const end = Math.max(state.lease.end, state.restart?.until ?? -Infinity);
+  if (end <= now && state.unleased === 'on' && state.lease.term >= 0) return selfGrantedLeaseEnd(context);
+  return end > now ? end : null;
+}
+
+/**
+ * Rule O2: returns the end of the lease that a sole voter grants itself while it is out of office. It advances in steps,
+ * so that it does not cause an evaluation for every input.
+ */
+function selfGrantedLeaseEnd({ env, now }: MembershipContextWithoutActions): Ms {
+  const stepMs = leaseMs(env.cluster.timing) / 2;
+  return (Math.floor(now / stepMs) + 2) * stepMs;
+}
+
+/** Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. */
+export function servablePackages(context: MembershipContextWithoutActions): Record<string, StateVersion> {
+  const { env, state } = context;
+  const durable = state.durable?.document;
+  const newest = state.record.document;
+  if (!durable || !newest || currentLeaseEnd(context) === null) return {};
+  const { lease } = state;
+  const may: Record<string, StateVersion> = {};
+  for (const [name, placement] of placementEntries(durable)) {
+    const stored = desiredPackageStateOnNode(placement, env.self.name);
+    const latest = desiredPackageStateOnNode(newest.placements[name], env.self.name);
+    if (stored === null || latest === null || compareVersions(stored.epoch, latest.epoch) !== 0) continue;
+    const { epoch, state: ordered } = stored;
+    if (ordered === 'halt' || latest.state === 'halt') {
+      if (isRunning(env, name, epoch) && !(ordered === 'halt' && isKnownCommitted(context, newest))) may[name] = epoch;
+      continue;
+    }
+    const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;
+    if (isGranted || isServing(env, name, epoch)) may[name] = epoch;
+  }
+  return may;
+}
+
+const placementEntries = memoizeByObject(({ placements }: ClusterState) => Object.entries(placements));
+
+/**
+ * Returns whether this node knows that the cluster state is committed. An order to stop takes effect only once it is
+ * stored here and known to be committed, and until then the package keeps running. That is safe because no other node
+ * may start it before this node confirms the release (rule C6a), which requires the order on disk, or before its lease
+ * expires (rule C6b). Clients thus wait for one commit less and for no disk write.
+ */
+export function isKnownCommitted(context: MembershipContextWithoutActions, { version }: ClusterState): boolean {
+  return isCommittedInTerm(context, version.term, version);
+}
+
+/** Returns whether this node knows that its newest cluster state is committed at least up to this epoch. */
+export function isEpochKnownCommitted(context: MembershipContextWithoutActions, epoch: StateVersion): boolean {
+  const { document } = context.state.record;
+  return document !== null && isCommittedInTerm(context, document.version.term, epoch);
+}
+
+function isCommittedInTerm(context: MembershipContextWithoutActions, term: number, version: StateVersion): boolean {
+  const { election, lease } = context.state;
+  if (election.role === 'coordinator')
+    return compareVersions(commitVersionToReportToNode(context, election, context.env.self.name), version) >= 0;
+  return lease.term === term && compareVersions(lease.committed, version) >= 0;
+}
+
+function isRunning(env: NodeEnvironment, name: string, epoch: StateVersion): boolean {
+  return env.jobs[name]?.state !== 'suspended' && isServing(env, name, epoch);
+}
+
+/**
+ * Returns whether the package started under this epoch and has not stopped since. A suspended package counts, because
+ * it resumes.
+ */
+function isServing(env: NodeEnvironment, name: string, epoch: StateVersion): boolean {
+  const job = env.jobs[name];
+  if (!job?.epoch || compareVersions(job.epoch, epoch) !== 0) return false;
+  return job.state === 'starting' || job.state === 'running' || job.state === 'suspended';
+}

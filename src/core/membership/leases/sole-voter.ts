@@ -1,0 +1,78 @@
+/**
+ * Lets a sole voter serve without a lease, because no other node can take over from it (rules O2 to O5). Its gate then
+ * stays open as in maintenance mode, but the daemon works as usual.
+ *
+ *   leased ──alone, and committed as the only voter──▶ on ──another node appears──▶ ending ──kernel confirms──▶ leased
+ */
+import type { HealthState } from '../../health/state.js';
+import type { ClusterState } from '../replication/cluster-state.js';
+import { sendAppendRound, stepDownAt } from '../replication/coordinator.js';
+import { matchesLocalConfig } from './lease-config.js';
+import { mayOwnGateStayOpenPastLease } from './maintenance.js';
+import { clusterStateIfChangeable } from '../moves/proposal.js';
+import { updateCoordinatorLease } from '../elections/role.js';
+import { isPeerGoneAndWillProbe, mayPeerBeLeading } from '../without-quorum/last-node.js';
+import { selfVoterKey, voterKey, type MembershipContextWithoutActions } from '../state.js';
+
+/**
+ * Rule O5: a daemon that finds itself the only voter on disk assumes that its predecessor left the gate open. With
+ * `quorum: none` that is true of every coordinator, so the addresses' lifetimes decide instead.
+ */
+export function assumeUnleasedAtStartup(context: MembershipContextWithoutActions): void {
+  const { state } = context;
+  if (state.kind === 'voting' && isOnlyVoter(context, state.record.document)) state.unleased = 'on';
+}
+
+/** Advances the diagram above. It must run before the coordinator changes anything. */
+export function updateUnleasedServing(
+  context: MembershipContextWithoutActions,
+  health: HealthState,
+  mustNotLead: boolean,
+): void {
+  const { env, state, now } = context;
+  const { election } = state;
+  if (state.unleased === 'ending') {
+    if (!mayOwnGateStayOpenPastLease(env, state) || state.durable?.document?.orders.kept?.phase === 'on')
+      delete state.unleased;
+    return;
+  }
+  const mayBeUnleased = !mustNotLead && isOnlyNodeThatCanDecide(context, health);
+  if (state.unleased === undefined) {
+    if (mayBeUnleased && isAlone(context) && clusterStateIfChangeable(context) !== null) state.unleased = 'on';
+  } else if (!mayBeUnleased) state.unleased = 'ending';
+  else if (election.role === 'coordinator') {
+    // After a stall, the sole voter's own acknowledgment is all that it needs to stay in office.
+    if (now >= stepDownAt(context, election)) sendAppendRound(context, election);
+    updateCoordinatorLease(context, election);
+    // Without a lease to return to, the addresses would go down although no other node can take them yet.
+    if (state.lease.end > now && !isAlone(context)) state.unleased = 'ending';
+  }
+}
+
+function isOnlyVoter(context: MembershipContextWithoutActions, document: ClusterState | null | undefined): boolean {
+  if (!document || document.voters.previous !== undefined || document.voters.next.length !== 1) return false;
+  return voterKey(document.voters.next[0]!) === selfVoterKey(context);
+}
+
+/** Rule O2: returns whether the conditions hold without which serving past the lease is unsafe. */
+function isOnlyNodeThatCanDecide(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { env, state } = context;
+  const { document } = state.record;
+  if (!isOnlyVoter(context, document) || !isOnlyVoter(context, state.durable?.document)) return false;
+  if (env.cluster.fence !== 'gate' || !matchesLocalConfig(env, document) || state.append !== null) return false;
+  if (document!.orders.kept?.phase === 'on') return false;
+  // Every rule of a relayed move must end with the lease.
+  if (Object.values(document!.placements).some(({ giver }) => giver !== undefined)) return false;
+  return state.kind === 'solo' ? !mayPeerBeLeading(context, health) : document!.alone !== true;
+}
+
+/** Rule O3: returns whether nothing is under way that needs an ordinary lease. */
+function isAlone(context: MembershipContextWithoutActions): boolean {
+  const { state } = context;
+  const { election } = state;
+  const { orders, restarts } = state.record.document!;
+  if (state.leaving || state.restart || orders.kept !== undefined || restarts !== undefined) return false;
+  if (Object.values(state.peers).some(({ health }) => health === 'alive' || health === 'suspect')) return false;
+  if (state.kind === 'solo') return isPeerGoneAndWillProbe(context);
+  return election.role === 'coordinator' && [selfVoterKey(context), ''].includes(election.wanted);
+}

@@ -1,0 +1,99 @@
+/**
+ * The coordinator's side of a relayed move (rules M1 to M9). The coordinator only names both nodes in the placement,
+ * and removes the source node once it has released the package. The two nodes sequence the rest (`takeover/relay`).
+ */
+import { routedNetOf } from '../../routed.js';
+import type { Package } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../computed-once.js';
+import type { NodeEnvironment } from '../../environment.js';
+import type { ClusterState, MoveSource, Placement } from '../replication/cluster-state.js';
+import { lastRelayPathFailure } from './relay-paths.js';
+import { otherNodeNames, type MembershipState } from '../state.js';
+
+export type RelayedPlacement = Placement & { node: string; giver: MoveSource };
+
+export function isRelayed(placement: Placement | undefined): placement is RelayedPlacement {
+  return placement?.giver?.relay !== undefined && placement.node !== null;
+}
+
+/** Lists the relayed moves by package name. The result is cached, because it is needed often and is usually empty. */
+export const relayedMoves = memoizeByObject(({ placements }: ClusterState): readonly [string, RelayedPlacement][] =>
+  Object.entries(placements).filter((entry): entry is [string, RelayedPlacement] => isRelayed(entry[1])),
+);
+
+/** Returns the cluster state without the source nodes that have released their packages, or null if none has. */
+export function withoutFinishedRelays(
+  document: ClusterState,
+  hasReleased: (name: string, source: string) => boolean,
+): ClusterState | null {
+  const finished = relayedMoves(document).filter(([name, { giver }]) => hasReleased(name, giver.node));
+  if (finished.length === 0) return null;
+  const placements = { ...document.placements };
+  for (const [name, { giver, ...placement }] of finished) placements[name] = placement;
+  return { ...document, placements };
+}
+
+/** Returns why the configuration rules out a relayed move of the package, or null if it allows one. */
+function whyConfigForbidsRelay({ cluster }: NodeEnvironment, pkg: Package): string | null {
+  const addresses = pkg.resources.filter((resource) => resource.kind === 'address');
+  if (cluster.fence !== 'gate') return `the cluster is configured with "fence: ${cluster.fence}"`;
+  if (pkg.exclusive === true) return 'the package is exclusive';
+  if (addresses.length === 0) return 'the package has no virtual IP';
+  if (routedNetOf(cluster, pkg) !== undefined) return 'a virtual IP of the package is on a routed network';
+  const unrelayed = cluster.nets.find(
+    ({ name, relay }) => relay === false && addresses.some(({ net }) => net === name),
+  );
+  if (unrelayed !== undefined) return `network ${unrelayed.name} is configured with "relay: false"`;
+  if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
+  if (addresses.length < pkg.resources.length && pkg.drainMs === undefined) return 'the package has programs';
+  if (pkg.answers === 'in-order') return 'the package is configured with "answers: in-order"';
+  if (pkg.dependsOn.length > 0 || namesWithDependents(cluster.packages).has(pkg.name))
+    return 'the package moves together with other packages (dependsOn)';
+  return null;
+}
+
+const namesWithDependents = memoizeByObject(
+  (packages: readonly Package[]) => new Set(packages.flatMap(({ dependsOn }) => dependsOn)),
+);
+
+/**
+ * Returns why a move between these nodes cannot be relayed, or null if it can. Every known node must support relays,
+ * because any of them may become the coordinator. Only the given nodes need the kernel features.
+ */
+function whyNodesCannotRelay(env: NodeEnvironment, state: MembershipState, nodes: readonly string[]): string | null {
+  for (const node of otherNodeNames(env)) {
+    const peer = state.peers[node];
+    if (peer?.standing && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
+    if (peer?.abilities.kernelRefusesRelays && nodes.includes(node))
+      return `the kernel of ${node} lacks the nftables features for forwarding`;
+  }
+  if (state.relayError === undefined || !nodes.includes(env.self.name)) return null;
+  return `the kernel of ${env.self.name} lacks the nftables features for forwarding (${state.relayError})`;
+}
+
+/** Returns whether the node's daemon has rules M8 and M9, and can end a drain on request. They came with baton 0.4.0. */
+export function knowsDrainControl({ peers }: MembershipState, node: string): boolean {
+  return !peers[node]?.standing || !/^0\.[123]\./.test(peers[node].abilities.version);
+}
+
+export function canRelayMove(
+  env: NodeEnvironment,
+  state: MembershipState,
+  pkg: Package,
+  nodes: readonly string[],
+): boolean {
+  return whyConfigForbidsRelay(env, pkg) === null && whyNodesCannotRelay(env, state, nodes) === null;
+}
+
+/**
+ * Returns why the package's planned moves are not relayed although an operator would expect that, because it has only
+ * addresses or asks for a drain. Returns null otherwise.
+ */
+export function describeMoveFallback(env: NodeEnvironment, state: MembershipState, pkg: Package): string | null {
+  const forbidden = whyConfigForbidsRelay(env, pkg);
+  if (forbidden !== null) return pkg.drainMs === undefined ? null : forbidden;
+  if (pkg.nodes.length < 2) return null;
+  const failed = lastRelayPathFailure(state, pkg);
+  const tested = failed ? `at the last move from ${failed.path.from} to ${failed.path.to}, ${failed.failure}` : null;
+  return whyNodesCannotRelay(env, state, pkg.nodes) ?? tested;
+}

@@ -1,0 +1,193 @@
+/** Provides the later stages with the membership stage's view of each node. */
+import type { Hold } from '../../avoidance.js';
+import type { Package } from '../../../config/cluster.js';
+import { NO_HEALTH_FLAGS, type MissingRoute, type ReadinessTest } from '../../wire/health-flags.js';
+import type { ReportedPackageState } from '../../wire/heartbeat-header.js';
+import type { HealthState } from '../../health/state.js';
+import type { Ms } from '../../input.js';
+import type { PeerHealth, PeerStatus } from '../../status.js';
+import type { NodeEnvironment } from '../../environment.js';
+import type { FenceWait } from '../../reason.js';
+import { BLANK_VERSION, isAfterForce } from '../replication/cluster-state.js';
+import { exclusivePackages, waitForStorageRelease } from '../fencing/exclusive.js';
+import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from '../fencing/fence.js';
+import { fenceAgentName, fenceAgentsForNode } from '../fencing/fence-agent.js';
+import { localHealthFlags } from './node-fitness.js';
+import { mayServeAfterLeaseExpires } from '../leases/maintenance.js';
+import {
+  hasStoredCommittedState,
+  isPackageFreeToMove,
+  lostWithLeasesExpiredAt,
+  nodeLostAt,
+} from '../moves/proposal.js';
+import { isRelayed } from '../moves/relayed-move.js';
+import { otherNodeNames, type MembershipState } from '../state.js';
+
+export type NamedMissingRoute = Omit<MissingRoute, 'net'> & { net: string };
+
+/** The coordinator's view of a node, which may be the coordinator itself. */
+export interface CoordinatorViewOfNode {
+  health: PeerHealth | 'unheard';
+  /** The ID of the node's most recently seen daemon run. It is empty if none has been seen. */
+  incarnation: string;
+  /** Whether the node reports that it is about to stop and wants its packages moved away. */
+  leaving: boolean;
+  /** Whether the node's daemon is in an announced restart, during which its packages stay there (rule U2). */
+  isRestarting?: true;
+  /** Whether a fence agent is running for the node or has just finished, so that it gets no lease (rule C4). */
+  isBeingShut: boolean;
+  /** Whether the node reports that it can write the cluster state to disk. */
+  stores: boolean;
+  /** Whether the node reports that it is not repeatedly losing its lease. */
+  keepsLease: boolean;
+  failedTests?: readonly ReadinessTest[] | undefined;
+  /** The default routes that routed packages need and the node lacks. It is absent if there are none. */
+  missingRoutes?: readonly NamedMissingRoute[];
+  /**
+   * Whether the node still replies to the coordinator, which only the coordinator can know. A node that sends
+   * heartbeats but does not reply gets no lease.
+   */
+  answers: boolean;
+  /** Whether the node has stored the committed cluster state. Only the coordinator can know this. */
+  hasStored: boolean;
+  /**
+   * For a suspect node, the time at which only `margin` is left of the coordinator's wait for it (rule C6b). Only the
+   * coordinator knows this. It is absent if the node's packages must not be placed elsewhere ahead of time.
+   */
+  leaseEndsAt?: Ms;
+  /** The state that the node reports for each package. `ban` is known only for this node. */
+  jobs: Record<string, ReportedPackageState & { ban?: Hold }>;
+}
+
+export function buildCoordinatorViewOfNode(
+  env: NodeEnvironment,
+  state: MembershipState,
+  _health: HealthState,
+  now: Ms,
+  node: string,
+): CoordinatorViewOfNode {
+  const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
+  if (node === env.self.name) {
+    const { incarnation, jobs } = env;
+    const { cannotStore, losesLease, failedTests, missingRoutes } = localHealthFlags(env, state);
+    const stores = !cannotStore || (state.election.role === 'coordinator' && state.election.outlastsDisk === true);
+    const own = { stores, keepsLease: !losesLease, answers: true, hasStored: true };
+    return {
+      health: 'alive',
+      incarnation,
+      leaving: state.leaving,
+      isBeingShut: false,
+      ...own,
+      ...restart,
+      failedTests,
+      ...(missingRoutes && { missingRoutes: withNetNames(env, node, missingRoutes) }),
+      jobs,
+    };
+  }
+  const { health, standing, healthFlags, incarnation } = state.peers[node] ?? {
+    health: 'unheard',
+    standing: null,
+    healthFlags: NO_HEALTH_FLAGS,
+    incarnation: '',
+  };
+  const { election } = state;
+  // A fenced node counts as lost immediately, because there is no need to wait for it.
+  const context = { env, state, now };
+  const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, node);
+  const { leaving = false, jobs = {} } = standing ?? {};
+  const isBeingShut = election.role === 'coordinator' && !fencingAllowsLeaseGrant(context, node);
+  const reported = { stores: !healthFlags.cannotStore, keepsLease: !healthFlags.losesLease };
+  const known =
+    election.role === 'coordinator'
+      ? { answers: now < nodeLostAt(env, state, election, node), hasStored: hasStoredCommittedState(election, node) }
+      : { answers: true, hasStored: true };
+  return {
+    health: isOff ? 'lost' : health,
+    incarnation,
+    leaving,
+    isBeingShut,
+    ...reported,
+    failedTests: healthFlags.failedTests,
+    ...(healthFlags.missingRoutes && { missingRoutes: withNetNames(env, node, healthFlags.missingRoutes) }),
+    ...known,
+    ...(health === 'suspect' && leaseEndOfSuspect(env, state, node)),
+    ...(!isOff && restart),
+    jobs,
+  };
+}
+
+function withNetNames(
+  { cluster }: NodeEnvironment,
+  node: string,
+  routes: readonly MissingRoute[],
+): NamedMissingRoute[] {
+  const nets = cluster.nodes.find(({ name }) => name === node)?.nets;
+  return routes.map((route) => ({ ...route, net: nets?.[route.net]?.net ?? '' }));
+}
+
+function leaseEndOfSuspect(env: NodeEnvironment, state: MembershipState, node: string): { leaseEndsAt: Ms } | null {
+  const { election } = state;
+  if (election.role !== 'coordinator' || mayServeAfterLeaseExpires(state, node)) return null;
+  // A node is fenced only if it is lost while it has packages, so they must not leave it before then.
+  if (fenceAgentsForNode(env.cluster, node).length > 0) return null;
+  return { leaseEndsAt: lostWithLeasesExpiredAt(env, state, election, node) - env.cluster.timing.marginMs };
+}
+
+/** Returns a peer's baton version and whether it is restarting, for the status output. */
+export function peerVersionStatus(
+  { peers, record }: MembershipState,
+  node: string,
+): Pick<PeerStatus, 'version' | 'isRestarting'> {
+  const peer = peers[node];
+  return {
+    ...(peer?.standing && { version: peer.abilities.version }),
+    ...(record.document?.restarts?.[node] !== undefined && { isRestarting: true }),
+  };
+}
+
+/** Returns the peers that run a version of baton without support for locks and maintenance mode. */
+export function nodesWithoutLockSupport(env: NodeEnvironment, { peers }: MembershipState): string[] {
+  return otherNodeNames(env).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
+}
+
+/** Returns the fencing that the package's failover is waiting for, or null if it is not waiting for any. */
+export function findFenceWait(env: NodeEnvironment, state: MembershipState, now: Ms, name: string): FenceWait | null {
+  const placement = state.record.document?.placements[name];
+  const node = placement?.node ?? null;
+  const context = { env, state, now };
+  if (node === null || node === env.self.name || isPackageFreeToMove(context, name)) return null;
+  const health = state.peers[node]?.health;
+  if (health === 'alive' || placement!.isLetGo) return null;
+  if (mayServeAfterLeaseExpires(state, node)) return { code: 'served-without-lease', node, needsConfirmation: true };
+  if (exclusivePackages(env.cluster).has(name)) return waitForStorageRelease(env, placement!, node);
+  if (!waitsForFence(env, state, name, node)) return null;
+  if (health === 'unheard' && state.kind === 'solo') return { code: 'never-seen', node, needsConfirmation: true };
+  return { code: 'awaits-fence', node, agents: fenceAgentsForNode(env.cluster, node).map(fenceAgentName) };
+}
+
+/** Returns whether `mayBeServedElsewhere` can be true for any package, so that the peers' reports have to be followed. */
+export function mayHaveSplitBrain(env: NodeEnvironment, { kind, record: { document } }: MembershipState): boolean {
+  if (kind === 'solo') return true;
+  if (document === null || !isAfterForce(document.version, BLANK_VERSION)) return false;
+  return otherNodeNames(env).some((node) => !document.voters.next.some(({ name }) => name === node));
+}
+
+/**
+ * Returns whether another node may also be serving the package, as far as this node knows. That is possible if the
+ * peer is unreachable or reports that it holds the package, but only with `quorum: none`, or if a forced start has left
+ * the peer out, because it may then belong to a second quorum.
+ */
+export function mayBeServedElsewhere(env: NodeEnvironment, state: MembershipState, { name, nodes }: Package): boolean {
+  const { document } = state.record;
+  const forced = state.kind === 'voting' && document && isAfterForce(document.version, BLANK_VERSION) ? document : null;
+  if (state.kind !== 'solo' && forced === null) return false;
+  return otherNodeNames(env).some((node) => {
+    if (forced?.voters.next.some((voter) => voter.name === node)) return false;
+    const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
+    if (!nodes.includes(node) || health === 'left') return false;
+    if (health === 'lost' || standing === null) return true;
+    if (forced !== null && isAfterForce(forced.version, standing.version)) return true;
+    // Both nodes of a relayed move have the addresses, but only one of them answers ARP.
+    return standing.jobs[name]?.held === true && !isRelayed(document?.placements[name]);
+  });
+}

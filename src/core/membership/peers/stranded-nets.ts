@@ -1,0 +1,25 @@
+/**
+ * Shares which networks are stranded: they stay on a failed interface although another one works, for example because
+ * of a lock. Their clients are cut off. Placement still counts such a network as up, so that a lock moves no package.
+ */
+import { isDeepEqual } from '../../equality.js';
+import type { HealthState } from '../../health/state.js';
+import type { NodeEnvironment } from '../../environment.js';
+import { publishHeartbeatHeader } from './heartbeat-header.js';
+import type { MembershipContextWithoutActions, MembershipState } from '../state.js';
+
+/** Records this node's stranded networks, as indexes into its list of networks, and puts them into its heartbeats. */
+export function setStrandedNets(context: MembershipContextWithoutActions, health: HealthState, nets: number[]): void {
+  const { state } = context;
+  if (isDeepEqual(nets, state.strandedNets ?? [])) return;
+  if (nets.length > 0) state.strandedNets = nets;
+  else delete state.strandedNets;
+  publishHeartbeatHeader(context, health);
+}
+
+export function isNetStranded(env: NodeEnvironment, state: MembershipState, node: string, net: string): boolean {
+  const { strandedNets } = node === env.self.name ? state : (state.peers[node]?.healthFlags ?? {});
+  if (strandedNets === undefined) return false;
+  const nets = env.cluster.nodes.find(({ name }) => name === node)?.nets;
+  return strandedNets.some((index) => nets?.[index]?.net === net);
+}

@@ -1,0 +1,392 @@
+/**
+ * Implements the coordinator: it sends rounds of appends, collects the replies, commits the cluster state and grants
+ * leases (rules Q2, Q3, C1 to C5).
+ */
+import type { MembershipInputDropReason } from '../../cause.js';
+import type { AppendReplyMessage, EarlyAckMessage } from '../../wire/membership-message.js';
+import type { Ms } from '../../input.js';
+import { nextMessageSequence, retransmitMs, sentAtForSequence } from './follower.js';
+import {
+  isConfigRevisionPendingLocally,
+  mayGrantLeases,
+  needsAdaptingToLocalConfig,
+  adaptClusterStateToLocalConfig,
+} from '../leases/lease-config.js';
+import { suspendOffice } from '../arbiter/arbiter-pause.js';
+import { recordAck, advanceCommit, appendClusterState } from './commit.js';
+import { BLANK_VERSION, compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
+import { borrowDepartingVotes } from '../voters/departing-voters.js';
+import { isRecordOnDisk, mayActAsCoordinator } from './durable.js';
+import { fencingAllowsLeaseGrant, invalidateFencingOnLeaseGrant } from '../fencing/fence.js';
+import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers } from '../moves/handover.js';
+import { overridesForNextMaintenancePhase, nodesStillInMaintenance } from '../leases/maintenance.js';
+import { becomeFollower, followHigherTerm, latestPossibleLeaseExpiry, majorityLeaseEnd } from '../elections/role.js';
+import { clusterStateIfChangeable, isPackageReleasedByNode, recordReleasedPackages } from '../moves/proposal.js';
+import { advanceQuorumSwitch } from '../voters/quorum-switch.js';
+import { relayedMoves, withoutFinishedRelays } from '../moves/relayed-move.js';
+import {
+  hasPendingDaemonRestarts,
+  updatedPendingDaemonRestarts,
+  restartGraceEndsAt,
+  withPendingDaemonRestarts,
+} from '../leases/restart.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../leases/lease-duration.js';
+import { inlineOrChunkClusterState, clusterStatePayloadForResend, enqueueWithoutWaitingForDisk } from './outbox.js';
+import {
+  FAR_FUTURE,
+  NEVER,
+  otherNodeNames,
+  selfVoterKey,
+  clusterStateVersionInRecord,
+  voterKey,
+  type CoordinatorState,
+  type MembershipState,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from '../state.js';
+import { finishVoterChange, startVoterChangeIfDue } from '../voters/voters.js';
+
+/** The fraction of `nodeTimeout` within which a new coordinator must complete its first round (rule Q3). */
+const FIRST_ROUND_FRACTION = 0.7;
+
+/**
+ * Makes this node the coordinator. Its first action is to write its cluster state, unchanged, under the new term (rule
+ * E9), unless `document` is null.
+ */
+export function becomeCoordinator(
+  context: MembershipContext,
+  oldLeasesEnd: Ms,
+  document = context.state.record.document,
+): CoordinatorState {
+  const { env, state, now } = context;
+  state.election = {
+    role: 'coordinator',
+    since: now,
+    oldLeasesEnd,
+    committed: BLANK_VERSION,
+    acked: {},
+    leaseBounds: {},
+    answered: {},
+    roundAt: NEVER,
+    round: 0,
+    repeatAt: FAR_FUTURE,
+    roundWanted: true,
+    cause: 'elected',
+    before: null,
+    wanted: '',
+    wantedSince: now,
+    why: {},
+    prepared: [],
+    given: [],
+    withheld: [],
+    pieced: {},
+  };
+  state.tries = 0;
+  state.coordinator = env.self.name;
+  state.coordinatorHeardAt = now;
+  state.append = null;
+  state.answerOwed = false;
+  delete state.roleOffer;
+  if (document === null) return state.election;
+  state.wasElected = true;
+  appendClusterState(context, state.election, document, 'elected');
+  return state.election;
+}
+
+export function handleAppendReply(
+  context: MembershipContext,
+  { node, incarnation }: { node: string; incarnation: string },
+  message: AppendReplyMessage,
+): MembershipInputDropReason | null {
+  const { env, state, now } = context;
+  const { term, echo, sequence, storageId, version, held } = message;
+  if (term > state.record.term) {
+    followHigherTerm(context, term);
+    return null;
+  }
+  const { election } = state;
+  const sentAt = sentAtForSequence(state, echo.sequence);
+  // Rule C2: the reply must belong to the current term and to this run of the daemon.
+  if (election.role !== 'coordinator' || term !== state.record.term) return 'answer-other-term';
+  if (echo.incarnation !== env.incarnation || sentAt === undefined) return 'answer-unasked';
+  recordAck(election, voterKey({ name: node, storageId }), sentAt, version);
+  const known = election.answered[node];
+  // Keep only the node's newest reply. A reply from a different daemon run (`incarnation`) must be newer, because the
+  // session layer rejects messages from replaced runs.
+  if (known === undefined || known.incarnation !== incarnation || known.sequence < sequence)
+    election.answered[node] = { at: now, round: echo.sequence, incarnation, sequence, storageId, version, held };
+  advanceCommit(context, election);
+  grant(context, election, node, { incarnation, sequence }, version);
+  return null;
+}
+
+/** Rule D1: counts the acknowledgment toward the majority lease only. The node has stored nothing, and gets no lease. */
+export function handleEarlyAck(
+  { env, state }: MembershipContextWithoutActions,
+  node: string,
+  { term, echo, storageId }: EarlyAckMessage,
+): MembershipInputDropReason | null {
+  const { election, record } = state;
+  const sentAt = sentAtForSequence(state, echo.sequence);
+  if (election.role !== 'coordinator' || term !== record.term) return 'answer-other-term';
+  if (sentAt === undefined || echo.incarnation !== env.incarnation) return 'answer-unasked';
+  recordAck(election, voterKey({ name: node, storageId }), sentAt, BLANK_VERSION);
+  return null;
+}
+
+/**
+ * Grants a node a lease that ends no later than the coordinator's own lease from the majority (rule C4). Before sending
+ * the grant, it records when the lease will certainly have expired (rule C5).
+ */
+function grant(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  echo: { incarnation: string; sequence: number },
+  version: StateVersion,
+): void {
+  const { env, state, now } = context;
+  const { document, term } = state.record;
+  const { timing } = env.cluster;
+  if (!document || !mayGrantLeases(env, election, document) || !mayActAsCoordinator(context)) return;
+  const durationMs = Math.min(leaseMs(timing), majorityLeaseEnd(env, state, election) - now);
+  if (durationMs < timing.heartbeatMs / 2 || !fencingAllowsLeaseGrant(context, node)) return;
+  invalidateFencingOnLeaseGrant(state, node);
+  election.leaseBounds[node] = Math.max(
+    latestPossibleLeaseExpiry(election, node),
+    now + safeWaitForLeaseExpiryMs(durationMs, timing),
+  );
+  const lacks = compareVersions(version, document.version) < 0;
+  const enclosed = lacks
+    ? encloseState(context, election, node, document, timing.heartbeatMs)
+    : { how: 'none' as const };
+  enqueueWithoutWaitingForDisk(state, node, {
+    kind: 'grant',
+    term,
+    echo,
+    durationMs,
+    need: document.version,
+    committed: commitVersionToReportToNode(context, election, node),
+    document: enclosed,
+  });
+}
+
+/**
+ * Starts a round by sending every node an append, the coordinator's periodic message. The coordinator's own lease is
+ * counted from this time (rule Q2), and so is the time since it last answered a coordinator. Nodes that are not in
+ * `first` get their append with the retransmission.
+ */
+export function sendAppendRound(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  first = otherNodeNames(context.env),
+): void {
+  const { env, state, now } = context;
+  if (state.record.document === null || !mayActAsCoordinator(context)) return;
+  election.roundAt = now;
+  election.roundWanted = false;
+  election.round = nextMessageSequence(context);
+  // A partial round must not postpone the retransmission, or many moves in a row would keep the other nodes waiting.
+  const isWhole = first.length === otherNodeNames(env).length;
+  election.repeatAt = Math.min(isWhole ? FAR_FUTURE : election.repeatAt, now + retransmitMs(env));
+  state.answeredAt = now;
+  recordAck(election, selfVoterKey(context), now, clusterStateVersionInRecord(state.durable));
+  for (const node of first) append(context, election, node);
+}
+
+/**
+ * Retransmits the append to the nodes that have not replied. Otherwise four consecutive lost packets would end a lease
+ * or start an election.
+ */
+function repeat(context: MembershipContextWithoutActions, election: CoordinatorState): void {
+  const { env, state, now } = context;
+  if (!mayActAsCoordinator(context)) return;
+  election.repeatAt = now + retransmitMs(env);
+  for (const node of otherNodeNames(env)) if (owesAnswer(state, election, node)) append(context, election, node, true);
+}
+
+function owesAnswer(state: MembershipState, election: CoordinatorState, node: string): boolean {
+  return isReachable(state, node) && (election.answered[node]?.round ?? 0) < election.round;
+}
+
+function isReachable({ peers }: MembershipState, node: string): boolean {
+  const health = peers[node]?.health;
+  return health === 'alive' || health === 'suspect';
+}
+
+function append(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  isResend = false,
+): void {
+  const { env, state } = context;
+  const { document, term } = state.record;
+  if (document === null) return;
+  const { heartbeatMs } = env.cluster.timing;
+  const knows = compareVersions(election.answered[node]?.version ?? BLANK_VERSION, document.version) >= 0;
+  const enclosed =
+    knows || !isReachable(state, node)
+      ? { how: 'none' as const }
+      : isResend
+        ? clusterStatePayloadForResend(document)
+        : encloseState(context, election, node, document, heartbeatMs);
+  const { round: sequence } = election;
+  const committed = commitVersionToReportToNode(context, election, node);
+  enqueueWithoutWaitingForDisk(
+    state,
+    node,
+    { kind: 'append', term, sequence, committed, document: enclosed },
+    isResend,
+  );
+}
+
+/**
+ * Returns the cluster state in the form in which it is attached to a message for a node. A state so large that it needs
+ * chunks is sent at most once per half heartbeat interval.
+ */
+function encloseState(
+  { state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  document: ClusterState,
+  heartbeatMs: Ms,
+): ReturnType<typeof inlineOrChunkClusterState> {
+  const last = election.pieced[node];
+  const isUnderWay =
+    last !== undefined && now - last.at < heartbeatMs / 2 && compareVersions(last.version, document.version) === 0;
+  if (isUnderWay) return { how: 'pieces' };
+  const enclosed = inlineOrChunkClusterState(state, node, document, { founds: false, term: state.record.term });
+  if (enclosed.how === 'pieces') election.pieced[node] = { version: document.version, at: now };
+  return enclosed;
+}
+
+/** Runs the coordinator's time-driven work. */
+export function runCoordinator(context: MembershipContext, election: CoordinatorState): void {
+  const { env, state, now } = context;
+  // With `quorum: none`, a node takes office before its term is stored. Its first round cannot begin until then.
+  if (state.kind === 'solo' && state.durable?.term !== state.record.term) election.since = now;
+  if (now >= stepDownAt(context, election)) {
+    suspendOffice(context, election);
+    return becomeFollower(context);
+  }
+  if (election.roundWanted || now >= election.roundAt + env.cluster.timing.heartbeatMs) {
+    sendAppendRound(context, election);
+    startVoterChangeIfDue(context, election);
+  } else if (now >= election.repeatAt) repeat(context, election);
+  if (isRecordOnDisk(state))
+    recordAck(election, selfVoterKey(context), NEVER, clusterStateVersionInRecord(state.durable));
+  advanceCommit(context, election);
+  const due = advanceHandovers(context, election, (name, source) =>
+    isPackageReleasedByNode(context, election, name, source, 'halt'),
+  );
+  endHandovers(context, election);
+  endRelays(context, election);
+  recordReleasedPackages(context, election);
+  followMaintenance(context, election);
+  followRestarts(context, election);
+  switchToLocalConfig(context, election);
+  advanceQuorumSwitch(context, election);
+  finishVoterChange(context, election);
+  borrowDepartingVotes(context, election);
+  if (election.roundWanted) sendAppendRound(context, election);
+  // Send only to the nodes that must act next in a package move, because its address is down in the meantime and
+  // replies from other nodes would cause delay.
+  else if (due.length > 0) sendAppendRound(context, election, due);
+}
+
+/**
+ * Removes the source node from a placement once the new node runs the package, because its confirmation is no longer
+ * needed.
+ */
+function endHandovers(context: MembershipContext, election: CoordinatorState): void {
+  const { env, state } = context;
+  if (election.given.length === 0) return;
+  const document = clusterStateIfChangeable(context);
+  if (document === null) return;
+  const runs = (name: string, node: string): boolean =>
+    (node === env.self.name ? env.jobs : state.peers[node]?.standing?.jobs)?.[name]?.state === 'running';
+  const done = withoutFinishedHandovers(election, document, runs);
+  if (done !== null) appendClusterState(context, election, done, 'settled');
+}
+
+/** Removes the source node from a relayed move once it has released the package, lost its lease or been fenced. */
+function endRelays(context: MembershipContext, election: CoordinatorState): void {
+  const newest = context.state.record.document;
+  const document = newest !== null && relayedMoves(newest).length > 0 ? clusterStateIfChangeable(context) : null;
+  if (document === null) return;
+  const done = withoutFinishedRelays(document, (name, source) =>
+    isPackageReleasedByNode(context, election, name, source, 'halt'),
+  );
+  if (done !== null) appendClusterState(context, election, done, 'settled');
+}
+
+/**
+ * Writes this node's configuration into the cluster state, once all leases and other leftovers of a different
+ * configuration are gone.
+ */
+function switchToLocalConfig(context: MembershipContext, election: CoordinatorState): void {
+  const { env, state, now } = context;
+  const { document } = state.record;
+  if (
+    document === null ||
+    !needsAdaptingToLocalConfig(env, document) ||
+    now < election.oldLeasesEnd ||
+    !isRecordOnDisk(state)
+  )
+    return;
+  if (compareVersions(election.committed, document.version) !== 0) return;
+  if (
+    nodesStillInMaintenance(env, state, document).length > 0 ||
+    document.restarts ||
+    isConfigRevisionPendingLocally(env, state)
+  )
+    return;
+  appendClusterState(context, election, adaptClusterStateToLocalConfig(env, document), 'cluster-file');
+}
+
+/** Rule Q3: returns the time at which this coordinator steps down unless a majority replies again. */
+export function stepDownAt({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): Ms {
+  const firstRoundEnd = election.since + FIRST_ROUND_FRACTION * env.cluster.timing.nodeTimeoutMs;
+  return Math.max(majorityLeaseEnd(env, state, election), firstRoundEnd);
+}
+
+/**
+ * Returns the times at which the coordinator has time-driven work, except for the times at which a lost node's packages
+ * become free to move (rule C6).
+ */
+export function coordinatorDeadlines(context: MembershipContextWithoutActions, election: CoordinatorState): Ms[] {
+  const { env, state } = context;
+  const isOwed = otherNodeNames(env).some((node) => owesAnswer(state, election, node));
+  const nextRoundAt = election.roundAt + env.cluster.timing.heartbeatMs;
+  const deadlines = [
+    nextRoundAt,
+    isOwed ? election.repeatAt : FAR_FUTURE,
+    stepDownAt(context, election),
+    election.oldLeasesEnd,
+  ];
+  for (const node in state.record.document?.restarts) deadlines.push(restartGraceEndsAt(state, election, node));
+  return deadlines;
+}
+
+function followMaintenance(context: MembershipContext, election: CoordinatorState): void {
+  const { env, state } = context;
+  const document = state.record.document?.orders.kept ? clusterStateIfChangeable(context) : null;
+  const orders = document && overridesForNextMaintenancePhase(env, state, document);
+  if (orders) appendClusterState(context, election, { ...document, orders }, 'kept');
+}
+
+/**
+ * Updates the cluster state's list of daemons that have announced a restart. This also runs if the state was written
+ * under another configuration file, because the coordinator does not switch to its own file until these restarts are
+ * over.
+ */
+function followRestarts(context: MembershipContext, election: CoordinatorState): void {
+  const { state } = context;
+  const { document } = state.record;
+  if (document === null || !hasPendingDaemonRestarts(context) || !isRecordOnDisk(state)) return;
+  if (compareVersions(election.committed, document.version) !== 0) return;
+  const restarts = updatedPendingDaemonRestarts(context, election, document);
+  if (restarts !== null)
+    appendClusterState(context, election, withPendingDaemonRestarts(document, restarts), 'restart');
+}

@@ -1,0 +1,79 @@
+/** The outbox for all membership messages. No message leaves before the state that it depends on is on disk (rule P1). */
+import {
+  serializeClusterState,
+  encodeMembershipMessage,
+  INLINE_CLUSTER_STATE_MAX_BYTES,
+  splitIntoStateChunks,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+} from '../../wire/membership-message.js';
+import { sendToPeer } from '../../health/monitor.js';
+import type { HealthState } from '../../health/state.js';
+import type { ClusterState } from './cluster-state.js';
+import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
+import type { HeartbeatPart } from '../../wire/part.js';
+import { memoizeByObject } from '../../computed-once.js';
+
+/**
+ * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can
+ * be lost.
+ */
+const WAITING_MAX = 256;
+
+/** The same cluster state is sent to every peer, and again until each has stored it. */
+const serialized = memoizeByObject((document: ClusterState) => serializeClusterState(document));
+
+export function enqueueMessage(state: MembershipState, to: string, message: MembershipMessage, isResend = false): void {
+  state.outbox.push({ after: state.storeId, to, message, again: isResend });
+}
+
+/**
+ * Queues a message that depends only on the term and vote, which the caller knows to be on disk.
+ */
+export function enqueueWithoutWaitingForDisk(
+  state: MembershipState,
+  to: string,
+  message: MembershipMessage,
+  isResend = false,
+): void {
+  state.outbox.push({ after: state.storedId, to, message, again: isResend });
+}
+
+/** Encloses the cluster state in a retransmission. Chunks are not sent again, because they are already in transit. */
+export function clusterStatePayloadForResend(document: ClusterState): ClusterStateAttachment {
+  const text = serialized(document);
+  return text.length <= INLINE_CLUSTER_STATE_MAX_BYTES ? { how: 'whole', text } : { how: 'pieces' };
+}
+
+/** Encloses the cluster state in an append or grant. If it is too large, it is queued in chunks ahead of that message. */
+export function inlineOrChunkClusterState(
+  state: MembershipState,
+  to: string,
+  document: ClusterState,
+  { founds, term }: { founds: boolean; term: number },
+): ClusterStateAttachment {
+  const text = serialized(document);
+  if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !founds) return { how: 'whole', text };
+  const send = founds ? enqueueMessage : enqueueWithoutWaitingForDisk;
+  for (const piece of splitIntoStateChunks(text, { founds, term, version: document.version })) send(state, to, piece);
+  return { how: 'pieces' };
+}
+
+/** Sends the queued messages whose state has reached the disk. */
+export function flushOutbox({ env, state, now, out }: MembershipContext, health: HealthState): void {
+  const { outbox, storedId } = state;
+  if (outbox.length === 0) return;
+  state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
+  const packages = packageNames(env);
+  const ready = outbox.filter(({ after }) => after <= storedId);
+  const parts: HeartbeatPart[] = [];
+  for (const [i, { to, message, again }] of ready.entries()) {
+    // Rule E8: the time that a vote has waited for the disk belongs to its age, or the failover would wait that much longer.
+    if (message.kind === 'reply' && !message.pre) message.ageMs = now - state.answeredAt;
+    parts.push(encodeMembershipMessage(message, packages));
+    // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
+    const next = ready[i + 1];
+    if (message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to) continue;
+    sendToPeer(env, health, now, to, parts.splice(0), out, again);
+  }
+}

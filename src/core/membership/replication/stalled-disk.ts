@@ -1,0 +1,46 @@
+/** Keeps the active node in office while its own disk hangs or fails, as long as nothing has to move (rule D2). */
+import { compareVersions, type ClusterState } from './cluster-state.js';
+import { isRecordOnDisk } from './durable.js';
+import { runsAnyPackage } from '../elections/active-nodes.js';
+import type { CoordinatorState, CoordinatorWork, MembershipContextWithoutActions } from '../state.js';
+import { reachesMajority } from '../voters/reachable-voters.js';
+
+export function decideWhetherToOutlastDisk(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  work: () => CoordinatorWork,
+): void {
+  if (!isRecordOnDisk(context.state)) election.outlastsDisk = mayOutlastOwnDisk(context, election, work);
+  else if (election.outlastsDisk !== undefined) delete election.outlastsDisk;
+}
+
+/** A refusal holds until the write ends, because the placement stage wants no change from a node that cannot store it. */
+function mayOutlastOwnDisk(
+  context: MembershipContextWithoutActions,
+  { outlastsDisk = true }: CoordinatorState,
+  work: () => CoordinatorWork,
+): boolean {
+  const { state } = context;
+  const stored = state.durable?.document;
+  const { document } = state.record;
+  if (!stored || !document || !runsAnyPackage(context)) return false;
+  // The first cluster state of a term is the condition for every lease (rule E9).
+  if (stored.version.term !== document.version.term) return false;
+  if (!couldBeReplaced(context, document)) return true;
+  return outlastsDisk && !state.leaving && work() !== 'pending' && haveSameAssignments(stored, document);
+}
+
+/** This node cannot vote for a successor, because it cannot store the vote. */
+function couldBeReplaced(context: MembershipContextWithoutActions, document: ClusterState): boolean {
+  const { env, state } = context;
+  if (state.kind === 'solo') return Object.values(state.peers).some(({ health }) => health === 'alive');
+  return reachesMajority(context, document, [env.self.name]);
+}
+
+function haveSameAssignments(stored: ClusterState, proposed: ClusterState): boolean {
+  if (stored.digest !== proposed.digest) return false;
+  return Object.entries(proposed.placements).every(([name, { node, state, epoch }]) => {
+    const before = stored.placements[name];
+    return before?.node === node && before.state === state && compareVersions(before.epoch, epoch) === 0;
+  });
+}

@@ -1,0 +1,46 @@
+/** Determines which voters this node can reach now, and whether they are a majority. */
+import type { NodeEnvironment } from '../../environment.js';
+import { canArbiterVote } from '../arbiter/arbiter.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
+import { isQuorum } from './quorum.js';
+import { NEVER, type MembershipContextWithoutActions, type MembershipState, type VoterKey } from '../state.js';
+
+/** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
+export function reachesMajority(
+  context: MembershipContextWithoutActions,
+  document: ClusterState,
+  except: readonly string[] = [],
+): boolean {
+  return isQuorum(document.voters, allBut([...unavailableVoters(context, document), ...except]));
+}
+
+/** Returns the voters that are absent, and the arbiter if it can be read but not written. */
+export function unavailableVoters({ env, state }: MembershipContextWithoutActions, document: ClusterState): string[] {
+  return [...absentVoters(env, state, document), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
+}
+
+export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
+  return (voter) => !names.includes(voter.slice(0, voter.lastIndexOf('/')));
+}
+
+/**
+ * Returns the voters that are unreachable or whose storage ID differs from the one in the cluster state. During a voter
+ * change, both the old and the new voters are considered.
+ */
+export function absentVoters(env: NodeEnvironment, state: MembershipState, { voters }: ClusterState): string[] {
+  const absent = [...voters.next, ...(voters.previous ?? [])]
+    .filter(({ name, storageId }) => {
+      if (name === ARBITER_VOTER_NAME)
+        return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
+      if (name === env.self.name) return storageId !== state.record.storageId;
+      const { health, standing } = state.peers[name] ?? {};
+      return health !== 'alive' || standing?.storageId !== storageId;
+    })
+    .map(({ name }) => name);
+  return [...new Set(absent)];
+}
+
+/** Returns whether the last request to the arbiter was answered or is not overdue yet. */
+export function isArbiterReached({ arbiter }: MembershipState): boolean {
+  return arbiter !== null && arbiter.missed === 0 && arbiter.answeredAt !== NEVER;
+}

@@ -1,0 +1,80 @@
+/**
+ * Implements `onTargetLoss: keep`, with which a node of a pair without a quorum serves although no ping target answers
+ * (rules O11 and O12).
+ *
+ * A node that is cut off then keeps leading, under a term that may win the reunion. Each node therefore reports how
+ * isolated it has been, and the less isolated one moves to a higher term, as it does for a newcomer.
+ */
+import type { Cluster } from '../../../config/cluster.js';
+import {
+  hasClientFrameAfterPeer,
+  isAliveWithoutHeartbeats,
+  peerPresence,
+  peerReachesNoTarget,
+  reachesPingTarget,
+} from '../../health/monitor.js';
+import type { HealthState } from '../../health/state.js';
+import type { Ms } from '../../input.js';
+import { ISOLATION } from '../../wire/health-flags.js';
+import { NEVER, otherNodeNames, type MembershipContextWithoutActions } from '../state.js';
+
+/** After a repair, a ping target can answer a second before the peer's heartbeats arrive. Such replies must not count. */
+const TARGET_STEADY_MS: Ms = 2000;
+/** The time, in node timeouts, by which address resolution can make a peer's heartbeats follow its poll frames. */
+export const HEARTBEAT_LAG_TIMEOUTS = 1.5;
+
+/** With fence agents the setting is ignored, because a node that is cut off would fence its working peer. */
+export function keepsServingWithoutTarget(cluster: Cluster): boolean {
+  return cluster.onTargetLoss === 'keep' && cluster.fenceAgents.length === 0;
+}
+
+/** Updates this node's degree of isolation, which its heartbeats report. */
+export function updateIsolation({ env, state, now }: MembershipContextWithoutActions, health: HealthState): void {
+  const [name = ''] = otherNodeNames(env);
+  const peer = state.peers[name];
+  if (state.kind !== 'solo' || peer === undefined || !keepsServingWithoutTarget(env.cluster)) {
+    if (state.isolation) delete state.isolation;
+    return;
+  }
+  const own = (state.isolation ??= { degree: ISOLATION.noTarget, targetSince: null, hasReachedTargetAlone: false });
+  const hearsPeer = peer.health === 'alive' || peer.health === 'suspect';
+  const hearsOnlyPolls = isAliveWithoutHeartbeats(env, health, name, now);
+  const reachesTarget = reachesPingTarget(env, health, now) === true;
+  const receives = hearsPeer || hearsOnlyPolls || reachesTarget || hasClientFrameAfterPeer(env, health, name);
+
+  const hasReconnected = (reachesTarget && own.targetSince === null) || (receives && own.degree === ISOLATION.noFrames);
+  if (hearsPeer || state.election.role !== 'coordinator') delete own.contestedAt;
+  else if (hasReconnected || (hearsOnlyPolls && peerPresence(health, name).isServing)) own.contestedAt = now;
+
+  own.targetSince = reachesTarget ? (own.targetSince ?? now) : null;
+  const isTargetSteady = now - (own.targetSince ?? now) >= TARGET_STEADY_MS;
+  if (isTargetSteady && state.isLastNode) own.hasReachedTargetAlone = true;
+  else if (hearsPeer && peer.standing?.term === state.record.term) own.hasReachedTargetAlone = false;
+
+  if (isTargetSteady) own.degree = ISOLATION.none;
+  else if (!receives) own.degree = ISOLATION.noFrames;
+  else own.degree = own.hasReachedTargetAlone ? ISOLATION.lostTarget : ISOLATION.noTarget;
+
+  // Unequal degrees prove no fault of the peer, because the two nodes notice a target's return at different times.
+  const mayPeerBeDeaf = hearsPeer
+    ? peer.healthFlags.isolation === ISOLATION.noFrames
+    : peerPresence(health, name).receivesNothing;
+  if (mayPeerBeDeaf || (isTargetSteady && peerReachesNoTarget(health, name))) own.peerCutOffAt = now;
+}
+
+/** Rule O12: returns which node has been more isolated, or null if this rule does not decide. */
+export function moreIsolatedNode({ state }: MembershipContextWithoutActions, node: string): 'self' | 'peer' | null {
+  const degree = state.peers[node]?.healthFlags.isolation ?? ISOLATION.none;
+  if (state.isolation === undefined || state.isolation.degree === degree) return null;
+  return state.isolation.degree > degree ? 'self' : 'peer';
+}
+
+/**
+ * Returns whether the peer's reports show that it is cut off from the clients. A coordinator goes on assuming so until
+ * the peer, once repaired, has had the time to hear it.
+ */
+export function isPeerCutOff({ env, state, now }: MembershipContextWithoutActions, health: HealthState): boolean {
+  if (state.isolation === undefined) return peerReachesNoTarget(health, otherNodeNames(env)[0] ?? '');
+  const timeouts = state.election.role === 'coordinator' ? HEARTBEAT_LAG_TIMEOUTS : 0;
+  return now - (state.isolation.peerCutOffAt ?? NEVER) <= timeouts * env.cluster.timing.nodeTimeoutMs;
+}

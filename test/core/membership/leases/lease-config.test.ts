@@ -1,0 +1,181 @@
+/**
+ * Tests a cluster state from a different configuration file. Leases granted under that file may be longer and may cover
+ * other addresses (rules E8, C4, C8; S12).
+ */
+import { describe, expect, test, vi } from 'vitest';
+import { applyConfig } from '../../../../src/core/membership/apply-config.js';
+import type { AppliedRevision, ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
+import * as member from '../../../../src/core/membership/member.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
+import { NEVER } from '../../../../src/core/membership/state.js';
+import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
+import { Arena } from '../arena.js';
+
+vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
+
+const OVER_MS = 10_000;
+
+/**
+ * Returns a cluster state written under a configuration whose leases expire after ten seconds. The package web runs on
+ * gamma, which is silent.
+ */
+function former(change: Partial<ClusterState> = {}): ClusterState {
+  return {
+    ...makeClusterState(makeVersion(0, 0), webPlacedOn('gamma', makeVersion(0, 0))),
+    digest: 'former',
+    overMs: OVER_MS,
+    ...change,
+  };
+}
+
+/** Returns a coordinator that was elected with a vote that is 100 ms old. Beta has answered its first append (rule E9). */
+function elected(document: ClusterState): MembershipBench {
+  const stand = new MembershipBench({ record: { document } }).wakeUntil(1600);
+  stand.receiveVoteReply('beta', { pre: true, term: 0 });
+  stand.receiveVoteReply('beta', { ageMs: 100 });
+  stand.receiveAnswer('beta', 1, makeVersion(1, 1));
+  return stand;
+}
+
+const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.env, stand.state, stand.now);
+const changeable = (stand: MembershipBench): ClusterState | null =>
+  member.changeableClusterState(stand.env, stand.state, stand.now);
+const released = (stand: MembershipBench): boolean =>
+  member.isPackageReleasedByOwner(stand.env, stand.state, stand.now, 'web');
+
+/** Advances time to `until` while beta answers every append. */
+function keep(stand: MembershipBench, until: number): void {
+  for (let t = stand.now + 100; t <= until; t += 100) {
+    stand.wakeUntil(t);
+    stand.receiveAnswer('beta', t, member.clusterState(stand.state)!.version);
+  }
+}
+
+describe('a cluster state from a different configuration file', () => {
+  test('E8: a new coordinator waits as long as the longest lease of the previous configuration can run', () => {
+    const stand = elected(former());
+    expect(stand.state.election).toMatchObject({ role: 'coordinator', oldLeasesEnd: 1500 + OVER_MS });
+    keep(stand, 1500 + OVER_MS - 100);
+    expect(released(stand)).toBe(false);
+  });
+
+  test('E8: a new coordinator never waits less for old leases than its own configuration requires', () => {
+    const { timing } = new MembershipBench().env.cluster;
+    const own = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+    expect(elected(former({ overMs: 100 })).state.election).toMatchObject({ oldLeasesEnd: 1500 + own });
+  });
+
+  test("C4, C8: no lease is granted until the previous configuration's leases have expired, because an address may now belong to another package", () => {
+    const stand = elected(former());
+    expect(member.clusterState(stand.state)).toMatchObject({
+      version: makeVersion(1, 1),
+      digest: 'former',
+      overMs: OVER_MS,
+    });
+    keep(stand, 1500 + OVER_MS - 100);
+    expect(stand.role).toBe('coordinator');
+    expect(stand.messages('beta', 'grant')).toEqual([]);
+    expect(leaseEnd(stand)).toBe(null);
+    expect(changeable(stand)).toBe(null);
+  });
+
+  test('C4, C8: no lease is granted until the new configuration is committed, because a coordinator elected without it would wait only for the old leases', () => {
+    const stand = elected(former());
+    keep(stand, 1500 + OVER_MS - 100);
+    stand.wakeUntil(1500 + OVER_MS + 50);
+    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd' });
+    stand.receiveAnswer('beta', 99_999, makeVersion(1, 1));
+    expect(stand.messages('beta', 'grant')).toEqual([]);
+    expect(leaseEnd(stand)).toBe(null);
+  });
+
+  test("after the old leases expire, the cluster state adopts the coordinator's configuration, and leases are granted once that is committed", () => {
+    const stand = elected(former());
+    keep(stand, 1500 + OVER_MS + 300);
+    const { timing } = stand.env.cluster;
+    const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd', overMs });
+    expect(stand.last('beta', 'grant')).toMatchObject({ need: makeVersion(1, 2), committed: makeVersion(1, 2) });
+    expect(leaseEnd(stand)).toBeGreaterThan(stand.now);
+    expect(changeable(stand)).toMatchObject({ digest: 'd' });
+  });
+
+  test('packages that are not in the new configuration are removed from the cluster state, with their operator orders', () => {
+    const { placements, orders } = former();
+    const packages = { web: { halted: true }, mail: { at: 'beta' } };
+    const stand = elected(
+      former({ placements: { ...placements, mail: placements['web']! }, orders: { ...orders, packages } }),
+    );
+    expect(Object.keys(member.clusterState(stand.state)!.placements)).toEqual(['web', 'mail']);
+    keep(stand, 1500 + OVER_MS + 300);
+    const own = member.clusterState(stand.state)!;
+    expect(own).toMatchObject({ digest: 'd', orders: { packages: { web: { halted: true } } } });
+    expect([Object.keys(own.placements), Object.keys(own.orders.packages)]).toEqual([['web'], ['web']]);
+  });
+
+  test("a cluster state from the coordinator's own configuration does not delay leases", () => {
+    const stand = elected(former({ digest: 'd' }));
+    expect(stand.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
+    expect(changeable(stand)).not.toBe(null);
+  });
+});
+
+test('a package is released for a new placement if the new configuration no longer allows it on its node', () => {
+  const stand = elected(former());
+  const web = stand.env.cluster.packages.find(({ name }) => name === 'web')!;
+  Object.assign(web, { nodes: web.nodes.filter((name) => name !== 'gamma') });
+  keep(stand, 1500 + OVER_MS + 300);
+  expect(member.clusterState(stand.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
+  expect(released(stand)).toBe(true);
+});
+
+test('P3: the first cluster state records how long leases of its configuration can run', () => {
+  const arena = new Arena(1, { mode: 'n3', calm: true, packages: ['web'] });
+  arena.runUntil(5000);
+  const { timing } = arena.cluster;
+  const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+  for (const { state } of arena.nodes) expect(member.clusterState(state)).toMatchObject({ digest: 'd', overMs });
+  expect(arena.runsAll()).toBe(true);
+});
+
+test('S12: in a two-node cluster, a peer that sends heartbeats with a different configuration is not treated as dead', () => {
+  const stand = new MembershipBench({
+    mode: 's2',
+    record: { document: makeClusterState(makeVersion(0, 0), webPlacedOn('beta', makeVersion(0, 0)), ['alpha']) },
+  });
+  const heard = (t: number): void => {
+    stand.health.peers['beta'] = { health: 'unheard', since: 0, heardAt: NEVER, incarnation: '', otherFileAt: t };
+  };
+  for (let t = 1100; t <= 8000; t += 100) {
+    heard(t);
+    stand.wakeUntil(t);
+  }
+  expect(stand.role).toBe('follower');
+  stand.wakeUntil(8000 + 2100);
+  expect(stand.role).toBe('coordinator');
+});
+
+test.each([
+  ['this change', 'former', 2, true],
+  ['a change from another file', 'other', 2, false],
+  ['a change to another revision', 'former', 3, false],
+])(
+  'F3: a lease survives a configuration change only if the cluster state records it (it records %s)',
+  (_, digest, number, survives) => {
+    const { env, state, now, health } = new MembershipBench();
+    const revision = { number: 2, since: makeVersion(0, 0), id: 'new' };
+    const file: AppliedRevision = {
+      ...revision,
+      number,
+
+      before: { digest, id: 'old' },
+      by: 'alpha',
+      cause: 'applied',
+    };
+    state.record = { ...state.record, document: { ...state.record.document!, file } };
+    state.lease = { ...state.lease, end: now + 500 };
+    env.file = { ...env.file, revision };
+    applyConfig({ env, state, now, out: [] }, health as never, { ...env.cluster, digest: 'former' });
+    expect(state.lease.end).toBe(survives ? now + 500 : NEVER);
+  },
+);

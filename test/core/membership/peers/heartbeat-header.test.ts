@@ -1,0 +1,16 @@
+/** Tests which heartbeat's header counts as a peer's state. */
+import { expect, test, vi } from 'vitest';
+import { MembershipBench } from '../bench.js';
+
+vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
+
+test('the header of an overtaken heartbeat is ignored, but a new daemon starts its own sequence', () => {
+  const bench = new MembershipBench();
+  const receive = (sequence: number, leaving: boolean) => {
+    bench.sequence = sequence;
+    return bench.receiveHeader('beta', { leaving }).state.peers['beta']!.standing!.leaving;
+  };
+  expect([receive(7, false), receive(9, true), receive(8, false)]).toEqual([false, true, true]);
+  bench.receiveParts('beta', [], 'beta-2');
+  expect(receive(1, false)).toBe(false);
+});

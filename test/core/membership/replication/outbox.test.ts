@@ -1,0 +1,36 @@
+import { expect, test, vi } from 'vitest';
+import {
+  flushOutbox,
+  enqueueWithoutWaitingForDisk,
+  enqueueMessage,
+} from '../../../../src/core/membership/replication/outbox.js';
+import { MembershipBench } from '../bench.js';
+
+vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
+
+const MANY = 3000;
+const APPEND = {
+  kind: 'append',
+  term: 0,
+  sequence: 1,
+  committed: { term: 0, revision: 0 },
+  document: { how: 'none' },
+} as const;
+
+test('all chunks of a cluster state for 64 nodes are sent, while only the newest messages that wait for a disk sync are kept', () => {
+  const { env, state, health, now, sentMessages: said } = new MembershipBench();
+  said.length = 0;
+  state.storeId = state.storedId + 1;
+  for (let sequence = 0; sequence < MANY; sequence++) {
+    enqueueWithoutWaitingForDisk(state, 'beta', { ...APPEND, sequence });
+    enqueueMessage(state, 'gamma', { ...APPEND, sequence });
+  }
+  flushOutbox({ env, state, now, out: [] }, health as never);
+  expect(said).toHaveLength(MANY);
+  expect(said.map(({ to }) => to)).not.toContain('gamma');
+  state.storedId = state.storeId;
+  flushOutbox({ env, state, now, out: [] }, health as never);
+  const late = said.slice(MANY);
+  expect(late.length).toBeLessThan(MANY / 10);
+  expect(late.at(-1)).toMatchObject({ to: 'gamma', message: { sequence: MANY - 1 } });
+});
