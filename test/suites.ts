@@ -48,7 +48,7 @@ export const RELEASE_ONLY = [
   'test/core/health/quality/moves-slow.test.ts',
   'test/core/many-packages-slow.test.ts',
   'test/core/membership/standby-loss-slow.test.ts',
-  'test/core/placement/warning-slow.test.ts',
+  'test/core/placement/planned-moves/warning-slow.test.ts',
   'test/core/reachability/reachability-slow.test.ts',
   'test/core/reconfig/apply-slow.test.ts',
   'test/core/recording-kernel.test.ts',

@@ -15,7 +15,7 @@
  */
 import type { Action } from './action.js';
 import { assessAvailability, findServiceFault, type AvailabilityRecord, type ServiceFacts } from './availability.js';
-import { currentReports, observePackage } from './placement/observation.js';
+import { currentReports, observePackage } from './placement/reporting/observation.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import type { PathTableStatus } from './link-status.js';
@@ -27,9 +27,9 @@ import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import { isNetStranded } from './membership/peers/stranded-nets.js';
-import { packageChecksStatus } from './placement/check-results.js';
+import { packageChecksStatus } from './placement/candidates/check-results.js';
 import { clientNetsByPackage } from './client-nets.js';
-import { packagePrioritiesStatus } from './placement/priorities.js';
+import { packagePrioritiesStatus } from './placement/candidates/priorities.js';
 import * as packages from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
 import * as takeover from './takeover/takeover.js';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { escapeControlCharacters } from '../../src/config/reading/characters.js';
 import type { OperatorOverrides } from '../../src/core/membership/replication/cluster-state.js';
-import { findLock, withLock } from '../../src/core/placement/locks.js';
+import { findLock, withLock } from '../../src/core/placement/candidates/locks.js';
 import { lockedByText } from '../../src/core/takeover/switch/nic-selection.js';
 import { ansiColors, sanitizeForTerminal } from '../../src/render/text/colors.js';
 import { describeReason } from '../../src/render/wording/reasons.js';

@@ -7,7 +7,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'after a failed health check, a package moves to a node whose last passing result is outdated',
     edits: [
       {
-        file: 'src/core/placement/check-results.ts',
+        file: 'src/core/placement/candidates/check-results.ts',
         find: '  return there?.passes === true && there.failure >=',
         replace: '  return there?.passes === true && 0 * there.failure + Infinity >=',
       },
@@ -64,7 +64,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails back as soon as its primary node returns',
     edits: [
       {
-        file: 'src/core/placement/failback.ts',
+        file: 'src/core/placement/policies/failback.ts',
         find: 'isDue: snapshot.lasts(condition, delayMs) };',
         replace: 'isDue: snapshot.lasts(condition, delayMs) || true };',
       },
@@ -83,7 +83,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
         replace: ' && (whyPackageWillNotRun(snapshot, name, requestedNode) === null || true);',
       },
       {
-        file: 'src/core/placement/task.ts',
+        file: 'src/core/placement/requests/task.ts',
         find: '      if (failed !== null) return `',
         replace: "      if (failed !== null && name === '') return `",
       },
@@ -111,12 +111,12 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package is moved to a node that has reported that it cannot write its state',
     edits: [
       {
-        file: 'src/core/placement/eligibility.ts',
+        file: 'src/core/placement/candidates/eligibility.ts',
         find: '  if (!stores) return ',
         replace: "  if (health === 'alive') return null;\n  if (!stores) return ",
       },
       {
-        file: 'src/core/placement/eligibility.ts',
+        file: 'src/core/placement/candidates/eligibility.ts',
         find: '  if (there.isBehind) return ',
         replace: '  if (there.isBehind && !byOperator) return ',
       },
@@ -144,7 +144,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package that has moved `movesMax` times does not fail over, even from a dead node',
     edits: [
       {
-        file: 'src/core/placement/leaving.ts',
+        file: 'src/core/placement/policies/leaving.ts',
         find: '  const mayMove = canMoveAutomatically(inputs);',
         replace:
           '  const mayMove = canMoveAutomatically(inputs) && (snapshot.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
@@ -159,7 +159,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package is never retried on a node where one of its programs has failed',
     edits: [
       {
-        file: 'src/core/placement/eligibility.ts',
+        file: 'src/core/placement/candidates/eligibility.ts',
         find: 'byOperator || there.isPardoned ? undefined',
         replace: "byOperator || (there.isPardoned && there.jobs[candidate.name]?.failure !== 'here') ? undefined",
       },
@@ -173,7 +173,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package that keeps failing is retried every second',
     edits: [
       {
-        file: 'src/core/placement/damping.ts',
+        file: 'src/core/placement/policies/damping.ts',
         find: 'isRepeated ? recent.backOffMs : 0',
         replace: 'isRepeated ? recent.backOffMs / 2 : 0',
       },
@@ -187,7 +187,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails back however often it has moved',
     edits: [
       {
-        file: 'src/core/placement/failback.ts',
+        file: 'src/core/placement/policies/failback.ts',
         find: '  if (movedTooOften(snapshot, candidate)) return',
         replace: '  if (false) return',
       },

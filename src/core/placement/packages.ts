@@ -7,7 +7,7 @@
  *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
  *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
-import { listAvoided } from './avoided.js';
+import { listAvoided } from './reporting/avoided.js';
 import { isHeld, type Avoidance } from '../avoidance.js';
 import type { Cluster } from '../../config/cluster.js';
 import { isDeepEqual } from '../equality.js';
@@ -26,13 +26,13 @@ import {
   isCoordinator,
   advancePendingRequests,
   handleForwardedRequests,
-} from './request-forwarding.js';
-import { trackFailoverCounts } from './damping.js';
-import { finishNodeStopAfterHandovers, beginGracefulNodeStop } from './departure.js';
-import { exchangePackagePrerequisites } from './prerequisites.js';
-import { handleMoveListenerInput } from './listeners.js';
-import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
-import { withObstacles } from './obstacle.js';
+} from './requests/request-forwarding.js';
+import { trackFailoverCounts } from './policies/damping.js';
+import { finishNodeStopAfterHandovers, beginGracefulNodeStop } from './planned-moves/departure.js';
+import { exchangePackagePrerequisites } from './candidates/prerequisites.js';
+import { handleMoveListenerInput } from './planned-moves/listeners.js';
+import { lockStatuses, withLockTimeRemainingUpdated } from './candidates/locks.js';
+import { withObstacles } from './reporting/obstacle.js';
 import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
 import { decidePlacements } from './placement.js';
 import {
@@ -41,7 +41,7 @@ import {
   doubtPackageAlarms,
   updatePackageAlarms,
   nodeRoles,
-} from './report.js';
+} from './reporting/report.js';
 import type { PackagesState, PlacementInputContext, PlacementStageContext } from './state.js';
 import {
   arePlacementInputsUnchanged,
@@ -51,8 +51,8 @@ import {
   postponeIfTooSoon,
 } from './skip-evaluation.js';
 import { coordinatePlacements } from './coordinator-step.js';
-import { dropUnansweredTasks, expireTasks } from './task.js';
-import { repeatOrEndMoveWarnings } from './warning.js';
+import { dropUnansweredTasks, expireTasks } from './requests/task.js';
+import { repeatOrEndMoveWarnings } from './planned-moves/warning.js';
 
 export { exchangePackagePrerequisites };
 export type { PackagesState } from './state.js';

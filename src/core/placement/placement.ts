@@ -21,27 +21,27 @@ import {
   packageOccupiesNode,
   whyStorageBlocksPackageStart,
   type Placements,
-} from './eligibility.js';
-import { awaitsRequiredCheck, findCheckFailure, unmetRequiredCheck } from './check-results.js';
-import { chooseAnyUsableNode, snapshotForRequestedMove } from './choice.js';
-import { canBePrepared, mayFailOverEarly } from './early-failover.js';
+} from './candidates/eligibility.js';
+import { awaitsRequiredCheck, findCheckFailure, unmetRequiredCheck } from './candidates/check-results.js';
+import { chooseAnyUsableNode, snapshotForRequestedMove } from './candidates/choice.js';
+import { canBePrepared, mayFailOverEarly } from './policies/early-failover.js';
 import {
   whyDisabledByFailure,
   failureInCurrentPlacement,
   isDisabledByFailure,
   mustDisableFailedPackage,
   findIncompleteStop,
-} from './failed-programs.js';
-import * as group from './group.js';
-import { moveToPreferredNode } from './failback.js';
-import { assumedPriority, fullPriority, knownPriority } from './priorities.js';
-import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
-import { decidePackageMoveOffNode } from './leaving.js';
-import { findLock } from './locks.js';
-import { moveOffLossyLink } from './lossy-link.js';
-import { moveIfRouteIsMissing } from './missing-route.js';
+} from './policies/failed-programs.js';
+import * as group from './candidates/group.js';
+import { moveToPreferredNode } from './policies/failback.js';
+import { assumedPriority, fullPriority, knownPriority } from './candidates/priorities.js';
+import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './policies/voluntary-moves.js';
+import { decidePackageMoveOffNode } from './policies/leaving.js';
+import { findLock } from './candidates/locks.js';
+import { moveOffLossyLink } from './policies/lossy-link.js';
+import { moveIfRouteIsMissing } from './policies/missing-route.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
-import { mayRelay, nextPlacementDuringRelay } from './relayed-move.js';
+import { mayRelay, nextPlacementDuringRelay } from './planned-moves/relayed-move.js';
 import type { ClusterSnapshot } from './state.js';
 import {
   canMoveAutomatically,
@@ -50,10 +50,10 @@ import {
   type PlacementVerdict,
 } from './verdict.js';
 import { causeTraits, type PlacementCause } from '../placement-causes.js';
-import { moveIfUnreachable } from './unreachable.js';
+import { moveIfUnreachable } from './policies/unreachable.js';
 import { assert } from '../assert.js';
 import { findPackage } from '../lookup.js';
-import { directDependents } from './group.js';
+import { directDependents } from './candidates/group.js';
 import { batchIntervalMs } from '../batching.js';
 import type { Reason } from '../reason.js';
 

@@ -11,10 +11,10 @@ import * as membership from '../membership/member.js';
 import { relayedMoves } from '../membership/moves/relayed-move.js';
 import type { Input } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
-import { isCoordinator } from './request-forwarding.js';
+import { isCoordinator } from './requests/request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
 import type { PackagesState, PlacementInputContext, PlacementStageContext, LastPlacementInputs } from './state.js';
-import { nextStoredTaskAnswerExpiry } from './task.js';
+import { nextStoredTaskAnswerExpiry } from './requests/task.js';
 import { batchIntervalMs } from '../batching.js';
 
 /** Returns whether no request, warning or orderly stop is in progress. */

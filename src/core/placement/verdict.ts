@@ -4,8 +4,8 @@ import type { PlacementCause } from '../placement-causes.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { Reason } from '../reason.js';
-import { packageNets, type PlacementContext } from './eligibility.js';
-import * as group from './group.js';
+import { packageNets, type PlacementContext } from './candidates/eligibility.js';
+import * as group from './candidates/group.js';
 import type { ClusterSnapshot } from './state.js';
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Manages the control socket clients that want a warning before a package moves. The engine sees one listener per
- * package (`placement/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
+ * package (`placement/planned-moves/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
  */
 import type { MoveNotification } from '../../client/protocol.js';
 import type { MoveListenerInput, Ms } from '../../core/input.js';

@@ -4,7 +4,7 @@
  * `baton what-if` in a separate process.
  */
 import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
-import { preferredNode } from '../../core/placement/priorities.js';
+import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
 import type { Ms } from '../../core/input.js';

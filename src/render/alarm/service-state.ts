@@ -14,7 +14,7 @@ import {
   type PackageNotUpReason,
   type ServiceFault,
 } from '../../core/availability.js';
-import { formatPackageLabel } from '../../core/placement/wording.js';
+import { formatPackageLabel } from '../../core/placement/reporting/wording.js';
 import { describeServiceFault } from '../wording/service-fault.js';
 
 /**

@@ -3,7 +3,7 @@ import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { Package } from '../../config/cluster.js';
 import { checkRunsOn } from '../../core/health/checks/check.js';
 import type { Ms } from '../../core/input.js';
-import { testsService } from '../../core/placement/priorities.js';
+import { testsService } from '../../core/placement/candidates/priorities.js';
 import type { ScenarioReport } from '../report.js';
 import type { WhatIfClusterInput } from './situation.js';
 

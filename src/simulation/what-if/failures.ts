@@ -4,7 +4,7 @@
  */
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { withPackageOverride } from '../../core/placement/eligibility.js';
+import { withPackageOverride } from '../../core/placement/candidates/eligibility.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { WhatIfClusterInput } from './situation.js';
 

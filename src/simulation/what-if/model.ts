@@ -13,7 +13,7 @@ import type { WhatIfClusterInput } from './situation.js';
 import { fenceAgentEffectOnAddresses } from '../../core/membership/fencing/fence-agent.js';
 import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
 import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
-import { hasLeaderCheck } from '../../core/placement/check-results.js';
+import { hasLeaderCheck } from '../../core/placement/candidates/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { ownAddresses } from '../../config/draft.js';
 

@@ -6,7 +6,7 @@ import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
-import { FAILBACK_TIMEOUTS } from '../../core/placement/failback.js';
+import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/disk-test.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../src/config/cluster.js';
-import { predictFailoverReadiness } from '../../../src/core/placement/failover-readiness.js';
+import { predictFailoverReadiness } from '../../../src/core/placement/reporting/failover-readiness.js';
 import type { NodeSnapshot } from '../../../src/core/placement/state.js';
 import {
   PROGRAM,

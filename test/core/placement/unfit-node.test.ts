@@ -3,7 +3,7 @@
  * go elsewhere.
  */
 import { describe, expect, test } from 'vitest';
-import { planRequest } from '../../../src/core/placement/request-planning.js';
+import { planRequest } from '../../../src/core/placement/requests/request-planning.js';
 import { whyPackageWillNotRun } from '../../../src/core/placement/placement.js';
 import { placementChangesFor, makePackage, makeSnapshot, type PlacementCase, type SnapshotSetup } from './snapshots.js';
 

@@ -9,7 +9,7 @@
  */
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { shouldRunWarmStandbyOnNode } from '../../placement/eligibility.js';
+import { shouldRunWarmStandbyOnNode } from '../../placement/candidates/eligibility.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 import {

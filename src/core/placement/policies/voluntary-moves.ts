@@ -1,0 +1,78 @@
+/** Decides when a healthy package moves anyway, for the benefit of other packages. */
+import type { Reason } from '../../reason.js';
+import { packageNetsDownOrUnknown } from '../candidates/eligibility.js';
+import { explainFailoverDelay } from './damping.js';
+import * as group from '../candidates/group.js';
+import { canMoveAutomatically, hasStableNets, type PackagePlacementInputs, type PlacementVerdict } from '../verdict.js';
+import type { PlacementCause } from '../../placement-causes.js';
+
+/**
+ * How long, in multiples of `nodeTimeout`, a package must be down before another package is moved to let it run. That
+ * other package is either in its way or is a dependency on an unsuitable node.
+ */
+const MAKE_ROOM_TIMEOUTS = 2;
+const JOIN_DEPENDENTS_TIMEOUTS = 5;
+
+/**
+ * Moves a package whose own networks are up if a dependent package has no working network there. The whole group goes
+ * to a node on which all can run.
+ */
+export function moveIfDependentLacksNetwork(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { snapshot, orders, candidate } = inputs;
+  const cut = group
+    .dependencyGroup(snapshot.packages, candidate)
+    .filter(
+      (it) =>
+        group.shouldRunAutomatically(snapshot, orders, it) &&
+        packageNetsDownOrUnknown(snapshot, it, node, false).length > 0,
+    );
+  if (cut.length === 0 || candidate.dependsOn.length > 0 || !canMoveAutomatically(inputs)) return null;
+  if (group.groupHasManualStartPackage(snapshot, orders, candidate)) return null;
+  if (!snapshot.lasts(`net-down around ${candidate.name}@${node}`, snapshot.netDownMs)) return null;
+  const to = candidate.nodes.find(
+    (other) =>
+      other !== node &&
+      cut.every((it) => hasStableNets(snapshot, it, other)) &&
+      group.whyGroupCannotRunOnNode(inputs, other) === null,
+  );
+  const why: Reason[] = [{ code: 'dependent-net-down', node, packages: cut.map(({ name }) => name) }];
+  return to === undefined ? null : moveUnlessDelayed(inputs, to, 'net-down', why);
+}
+
+/** Moves or stops a healthy package because its placement keeps another package down. */
+export function moveIfBlockingOtherPackage(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { snapshot, orders, placements, candidate, yields } = inputs;
+  const { name } = candidate;
+  if (!canMoveAutomatically(inputs)) return null;
+  const yielding = yields[name];
+  if (yielding?.from === node) {
+    if (!snapshot.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * snapshot.nodeTimeoutMs)) return null;
+    const why: Reason[] = [{ code: 'gives-way', node, package: yielding.for }];
+    if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
+    if (group.whyGroupCannotRunOnNode(inputs, yielding.to) !== null) return null;
+    return moveUnlessDelayed(inputs, yielding.to, 'gives-way', why);
+  }
+  const members = group.dependencyGroup(snapshot.packages, candidate).map((member) => member.name);
+  const isHelped = Object.values(yields).some((other) => members.includes(other.for));
+  if (isHelped || orders.packages[name]?.at === node) return null;
+  const to = group.nodeForWholeGroup(inputs);
+  // Only a running package waits before it moves. One that was stopped for another package's sake moves at once, so
+  // that it does not start here briefly first.
+  const isRunning = placements[name]!.state === 'run';
+  if (to === null || (isRunning && !snapshot.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * snapshot.nodeTimeoutMs)))
+    return null;
+  return moveUnlessDelayed(inputs, to, 'rallies', [{ code: 'dependents-blocked', node, to }]);
+}
+
+/**
+ * Returns the move unless it must be delayed. These moves restore another package's service, so they are damped like
+ * failovers, and `movesMax` does not stop them.
+ */
+function moveUnlessDelayed(
+  inputs: PackagePlacementInputs,
+  to: string,
+  cause: PlacementCause,
+  why: Reason[],
+): PlacementVerdict | null {
+  return explainFailoverDelay(inputs, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
+}

@@ -1,0 +1,50 @@
+/** Lists what placement avoids at present, for the status and for `package reset-failed`. */
+import type { Package } from '../../../config/cluster.js';
+import { endOf, type Avoidance } from '../../avoidance.js';
+import { bansOf } from '../candidates/bans.js';
+import { failoverWait } from '../policies/damping.js';
+import type { ClusterSnapshot } from '../state.js';
+import { hasStoppedMoving } from '../policies/unreachable.js';
+import { movedTooOften } from '../verdict.js';
+
+/** Returns what is avoided for all packages, followed by what is avoided for each one. */
+export function listAvoided(snapshot: ClusterSnapshot): Avoidance[] {
+  const avoided: Avoidance[] = [];
+  for (const [node, { health, keepsLease, lossyNets = {} }] of Object.entries(snapshot.nodes)) {
+    if (health !== 'alive') continue;
+    if (!keepsLease) avoided.push({ cause: 'loses-lease', node, ends: 'recovery' });
+    for (const [net, { isLossy }] of Object.entries(lossyNets))
+      avoided.push({
+        cause: isLossy ? 'net-lossy' : 'net-recently-lossy',
+        node,
+        net,
+        ends: isLossy ? 'recovery' : 'node',
+      });
+  }
+  return [...avoided, ...snapshot.packages.flatMap((pkg) => avoidedForPackage(snapshot, pkg))];
+}
+
+export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoidance[] {
+  const { document, memory, now } = snapshot;
+  const { name } = pkg;
+  const avoided: Avoidance[] = pkg.nodes.flatMap((node) => bansOf(snapshot, name, node));
+  // Each of these causes has its own back-off.
+  const wait =
+    failoverWait(snapshot, document.orders, pkg, 'program-failed') ??
+    failoverWait(snapshot, document.orders, pkg, 'node-lost') ??
+    failoverWait(snapshot, document.orders, pkg, 'probe-failed');
+  if (wait !== null)
+    avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
+  if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });
+  if (pkg.failback !== 'automatic') return avoided;
+  for (const node of pkg.nodes) {
+    const times = memory.failed[`${name}@${node}`]?.times;
+    if (times !== undefined) avoided.push({ cause: 'no-failback', package: name, node, ends: 'reset', times });
+  }
+  if (movedTooOften(snapshot, pkg)) {
+    const moves = memory.moves[name]!;
+    const hold = { until: moves.at(-pkg.movesMax)! + pkg.movesWindowMs, times: moves.length };
+    avoided.push({ cause: 'moves-max', package: name, ...endOf(hold, now) });
+  }
+  return avoided;
+}

@@ -1,0 +1,31 @@
+/** Builds the phrases about packages that several alarms and responses share. */
+import type { Cluster, Package } from '../../../config/cluster.js';
+import { programsInStartOrder } from '../programs.js';
+
+/** Above this number, a label counts virtual IPs or programs instead of naming each one. */
+const NAMED_MAX = 3;
+
+/** Returns the name with the virtual IPs and programs: "web (10.0.0.100, haproxy.service)". */
+export function formatPackageLabel(name: string, addresses: readonly string[], programs: readonly string[]): string {
+  const few = (all: readonly string[]): readonly string[] =>
+    all.length > NAMED_MAX ? [...all.slice(0, NAMED_MAX - 1), `${all.length - NAMED_MAX + 1} more`] : all;
+  const parts = [...few(addresses), ...few(programs)];
+  return parts.length === 0 ? name : `${name} (${parts.join(', ')})`;
+}
+
+export function packageLabel(pkg: Package): string {
+  const addresses = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
+  const programs = programsInStartOrder(pkg).map(({ name }) => name);
+  return formatPackageLabel(pkg.name, addresses, programs);
+}
+
+/** Returns the label of the named package, or just its name if it has been removed from the configuration. */
+export function packageLabelByName({ packages }: Cluster, name: string): string {
+  const pkg = packages.find((it) => it.name === name);
+  return pkg === undefined ? name : packageLabel(pkg);
+}
+
+/** Explains a placement for which the coordinator gave only a cause code, and no text. */
+export function explainPlacementCause(cause: string): string {
+  return cause === 'first-placement' ? 'the package is being started for the first time' : cause;
+}

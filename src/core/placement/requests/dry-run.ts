@@ -1,0 +1,100 @@
+/**
+ * Lists the steps of a request in order. The coordinator determines which packages go where, and the node that received
+ * the request expands that into steps.
+ */
+import type { Cluster, Package } from '../../../config/cluster.js';
+import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+import type { OperatorAnswer } from '../../request.js';
+import { shouldRunWarmStandbyOnNode } from '../candidates/eligibility.js';
+import { inDependencyOrder } from '../candidates/group.js';
+import { decidePlacements } from '../placement.js';
+import { isProgram } from '../programs.js';
+import type { ClusterSnapshot, RequestPlan } from '../state.js';
+
+/**
+ * For each package, the nodes on which it is stopped and started, and the same for its warm programs, which also run on
+ * standby nodes.
+ */
+type PlannedMoves = Record<
+  string,
+  Record<PlannedStep['does'], { moving: string[]; warm: string[] }> & {
+    /** Set if the package stops on its old node only after it has started on the new one. */
+    drains?: true;
+  }
+>;
+
+export interface PlannedStep {
+  node: string;
+  package: string;
+  does: 'start' | 'halt';
+  /** The floating address, or the name of the program, that the step acts on. */
+  resource: string;
+}
+
+/**
+ * Returns the nodes on which a plan stops and starts each package. The result's `ways` is absent if no affected package
+ * has programs, because the plan's text is then sufficient.
+ */
+export function packageStopsAndStartsInPlan(
+  snapshot: ClusterSnapshot,
+  { orders, targets }: RequestPlan,
+): { ways?: PlannedMoves } {
+  const { verdicts } = decidePlacements(snapshot, orders);
+  const ends: Record<string, string | null> = {};
+  const ways: PlannedMoves = {};
+  for (const pkg of inDependencyOrder(snapshot.packages)) {
+    const { name, dependsOn, nodes } = pkg;
+    const placement = snapshot.document.placements[name];
+    const from = placement?.state === 'run' ? placement.node : null;
+    const verdict = verdicts[name]!;
+    // A dependent package stays stopped until its dependencies have moved, and then follows them.
+    const follows =
+      verdict.cause === 'depends-on' ? nodes.find((node) => dependsOn.every((it) => ends[it] === node)) : null;
+    const decided = verdict.to === 'node' ? verdict.node : verdict.to === 'rest' ? (follows ?? null) : from;
+    const to = (ends[name] = targets[name]?.to ?? decided);
+    const moving = (node: string | null): string[] => (to === from || node === null ? [] : [node]);
+    const warm = (under: OperatorOverrides, notUnder: OperatorOverrides): string[] =>
+      warmOrder(pkg).length === 0
+        ? []
+        : nodes.filter(
+            (it) => shouldRunWarmStandbyOnNode(under, pkg, it) && !shouldRunWarmStandbyOnNode(notUnder, pkg, it),
+          );
+    const halt = { moving: moving(from), warm: warm(snapshot.document.orders, orders) };
+    const start = { moving: moving(to), warm: warm(orders, snapshot.document.orders) };
+    const drains = pkg.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(pkg, [from, to]);
+    if (to !== from || halt.warm.length + start.warm.length > 0)
+      ways[name] = { halt, start, ...(drains && { drains }) };
+  }
+  return snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram)) ? { ways } : {};
+}
+
+export function addDryRunStepsToAnswer({ packages }: Cluster, answer: OperatorAnswer): OperatorAnswer {
+  const { ways, ...data } = ((answer.ok && answer.data) || {}) as { ways?: PlannedMoves };
+  if (!ways) return answer;
+  const each = (does: PlannedStep['does']): PlannedStep[] =>
+    inDependencyOrder(packages).flatMap((pkg) => {
+      const { warm = [], moving = [] } = ways[pkg.name]?.[does] ?? {};
+      const on = (nodes: string[], resources: string[]): PlannedStep[] =>
+        nodes.flatMap((node) => resources.map((resource) => ({ node, package: pkg.name, does, resource })));
+      return [...on(warm, warmOrder(pkg)), ...on(moving, startOrder(pkg))];
+    });
+  const stops = each('halt').reverse();
+  const isLate = (step: PlannedStep): boolean => ways[step.package]!.drains === true;
+  const steps = [...stops.filter((step) => !isLate(step)), ...each('start'), ...stops.filter(isLate)];
+  const lines = steps.map(
+    ({ node, does, resource, package: name }, i) =>
+      `  ${i + 1}. on ${node}: ${does === 'halt' ? 'stop' : 'start'} ${resource} of ${name}`,
+  );
+  return { ok: true, text: [answer.text, ...lines].join('\n'), data: { ...data, steps } };
+}
+
+function warmOrder({ resources }: Package): string[] {
+  return resources.flatMap((it) => (isProgram(it) && it.warm ? it.name : []));
+}
+
+function startOrder({ resources }: Package): string[] {
+  const moving = resources.filter((it) => !(isProgram(it) && it.warm));
+  const deferred = moving.filter((it) => isProgram(it) && it.deferred);
+  const ordered = [...moving.filter((it) => !deferred.includes(it)), ...deferred];
+  return ordered.map((it) => (isProgram(it) ? it.name : it.address.address));
+}

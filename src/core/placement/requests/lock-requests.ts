@@ -1,0 +1,133 @@
+/**
+ * Handles the operator requests that freeze packages, which are locks and maintenance mode, and refuses the requests
+ * that conflict with them.
+ */
+import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+import { isPlacementFrozen } from '../../membership/leases/maintenance.js';
+import type { ClusterRequest, LockParameters } from '../../request.js';
+import { whyNodeIsUnavailable, packageNamesPlacedOn } from '../candidates/eligibility.js';
+import { dependencyGroup } from '../candidates/group.js';
+import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from '../candidates/locks.js';
+import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
+
+const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
+
+const planned = (orders: OperatorOverrides, text: string): PlanningResult => ({ plan: { orders, targets: {}, text } });
+
+/** Plans a lock on a package or node. The lock's owner may renew it with another duration or reason. */
+export function planLock(
+  snapshot: ClusterSnapshot,
+  key: LockKey,
+  { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
+): PlanningResult {
+  const { orders, placements } = snapshot.document;
+  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(snapshot, key)! };
+  const [what, name] = key.split(' ') as [string, string];
+  const isDown = what === 'package' && placements[name]?.state !== 'run';
+  const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
+  const next = withLock(orders, key, withLockDuration(snapshot, lock, forMs));
+  if (!areLocksWithinSizeLimit(next))
+    return { refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons' };
+  return planned(
+    next,
+    `${snapshot.wording.reason(findLock(next, key)!)}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
+  );
+}
+
+export function planUnlock({ document: { orders } }: ClusterSnapshot, key: LockKey): PlanningResult {
+  if (findLock(orders, key) === null) return { done: `${key} is not locked` };
+  return planned(withLock(orders, key, null), `${key} is unlocked`);
+}
+
+function unlockText({ document, wording }: ClusterSnapshot, key: LockKey): string | null {
+  const lock = findLock(document.orders, key);
+  return lock && `${wording.reason(lock)}. To unlock it, run: baton ${key.replace(' ', ' unlock ')}`;
+}
+
+/**
+ * Plans the start of maintenance mode. The cluster must be in steady state, because any transition in progress would be
+ * frozen halfway.
+ */
+export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
+  const { orders, placements } = snapshot.document;
+  const text =
+    'the cluster is in maintenance mode: packages keep running without monitoring or failover, and you can stop batond. To end maintenance mode, run: baton cluster run';
+  if (isPlacementFrozen(orders)) return planned(orders, text);
+  const held = snapshot.packages.filter(({ name, exclusive }) =>
+    exclusive ? !placements[name]?.isLetGo : placements[name]?.state === 'run',
+  );
+  const nodes = [...new Set(held.flatMap(({ name }) => placements[name]?.node ?? []))];
+  const unable = nodes.flatMap((node) => {
+    if (!(node in snapshot.nodes)) return `${node} is no longer in the configuration`;
+    const reason = whyNodeIsUnavailable(snapshot, node);
+    return reason ? snapshot.wording.reason(reason) : [];
+  });
+  const moving = Object.entries(placements).flatMap(([name, { node, state, giver }]) => {
+    const job = snapshot.nodes[node ?? '']?.jobs[name];
+    const rests = !giver && !job?.isBusy && (state === 'run' ? job?.state === 'running' : job?.state !== 'halting');
+    if (giver?.drainMs !== undefined) return `${name} is still draining its connections on ${giver.node}`;
+    return node === null || rests ? [] : `${name} is still starting or stopping on ${node}`;
+  });
+  const why = [...unable, ...moving, ...(orders.kept ? ['the previous maintenance has not ended yet'] : [])];
+  if (why.length > 0) return { refused: `maintenance mode cannot begin now: ${why.join('; ')}` };
+  return planned({ ...orders, kept: { phase: 'beginning', nodes } }, text);
+}
+
+/** Returns why a lock or maintenance mode forbids the request, or null if neither does. */
+export function lockOrMaintenanceRefusal(
+  snapshot: ClusterSnapshot,
+  task: Pick<OperatorRequestTask, 'node' | 'request'>,
+): string | null {
+  const { orders, fences } = snapshot.document;
+  if (!isPlacementFrozen(orders))
+    return touchedPackages(snapshot, task).flatMap((name) => unlockText(snapshot, `package ${name}`) ?? [])[0] ?? null;
+  const { ask } = task.request;
+  if (!IN_MAINTENANCE.includes(ask))
+    return 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run';
+  // Refuse to end maintenance while an owner is offline. It may be serving correctly without its daemon, and must not
+  // be fenced for that.
+  const away = orders.kept!.nodes.find(
+    (node) => snapshot.nodes[node]!.health !== 'alive' && fences?.[node]?.state !== 'done',
+  );
+  return ask === 'cluster-run' && away !== undefined
+    ? snapshot.wording.reason({ code: 'maintenance-node-offline', node: away })
+    : null;
+}
+
+/** Returns the packages that the request may start, move or stop. */
+function touchedPackages(
+  { packages, document }: ClusterSnapshot,
+  { node, request }: Pick<OperatorRequestTask, 'node' | 'request'>,
+): string[] {
+  switch (request.ask) {
+    case 'package-start':
+      return [request.package];
+    case 'package-move':
+    case 'package-halt':
+      return dependencyGroup(
+        packages,
+        packages.find(({ name }) => name === request.package)!,
+      ).map(({ name }) => name);
+    case 'node-halt':
+    case 'takeover':
+      return packageNamesPlacedOn(document.placements, request.node);
+    case 'surrender':
+      return packageNamesPlacedOn(document.placements, node);
+    case 'cluster-halt':
+      return packages.map(({ name }) => name);
+    case 'cluster-run':
+    case 'cluster-keep':
+    case 'node-lock':
+    case 'node-unlock':
+    case 'node-run':
+    case 'node-remove':
+    case 'node-fenced':
+    case 'node-unfence':
+    case 'package-enable':
+    case 'package-disable':
+    case 'package-reset-failed':
+    case 'package-lock':
+    case 'package-unlock':
+      return [];
+  }
+}

@@ -1,0 +1,121 @@
+/** Tests the prediction of what would happen if a package's node died now, which lets monitoring warn in advance. */
+import { describe, expect, it } from 'vitest';
+import { predictFailoverReadiness } from '../../../../src/core/placement/reporting/failover-readiness.js';
+import { describeReasonWithAdvice } from '../../../../src/render/wording/reasons.js';
+import { makePackage, makeSnapshot, type SnapshotSetup } from '../snapshots.js';
+
+const PAIR = [makePackage('web', { nodes: ['alpha', 'beta'] })];
+const TWO_NODES = { packages: PAIR, placements: ['web@alpha'] } satisfies SnapshotSetup;
+
+/** Returns `ok`, the reason why no standby is ready, or `-` if the configuration gives the package no standby. */
+function placeOf(setup: SnapshotSetup, name = 'web', isLast = false): string {
+  const found = predictFailoverReadiness(makeSnapshot(setup), () => isLast)[name];
+  if (found === undefined) return '-';
+  return found.ok ? 'ok' : found.blockers.map(describeReasonWithAdvice).join('; ');
+}
+
+describe('standby readiness', () => {
+  it.each<[string, SnapshotSetup, string]>([
+    ['both nodes are healthy', TWO_NODES, 'ok'],
+    [
+      'the standby is halted',
+      { ...TWO_NODES, orders: { haltedNodes: ['beta'] } },
+      'an operator took beta out of service',
+    ],
+    [
+      'the standby is removed',
+      { ...TWO_NODES, orders: { removedNodes: ['beta'] } },
+      'beta was removed from the cluster',
+    ],
+    ['the standby is offline', { ...TWO_NODES, nodes: { beta: { health: 'lost' } } }, 'beta is offline'],
+    [
+      'the standby cannot write its state',
+      { ...TWO_NODES, nodes: { beta: { stores: false } } },
+      'beta cannot write to its state directory',
+    ],
+    [
+      'the network of the standby is down',
+      { ...TWO_NODES, nodes: { beta: { nets: { public: false } } } },
+      'network public is down on beta',
+    ],
+    [
+      'an operator disabled the package',
+      { ...TWO_NODES, orders: { packages: { web: { enabled: false } } } },
+      'the package is disabled',
+    ],
+    ['one of two standbys is halted', { placements: ['web@alpha'], orders: { haltedNodes: ['beta'] } }, 'ok'],
+    [
+      'stopAfterMoves is reached',
+      {
+        ...TWO_NODES,
+        packages: [makePackage('web', { nodes: ['alpha', 'beta'], stopAfterMoves: 3 })],
+        orders: { packages: { web: { failovers: { count: 3, kind: 'node', backOffMs: 0 } } } },
+      },
+      'automatic failover has stopped, because the package has reached its limit of failovers (stopAfterMoves: 3)',
+    ],
+    ['movesMax is used up', { ...TWO_NODES, moves: { web: [99_000, 99_100, 99_200] } }, 'ok'],
+    [
+      'the package is configured with only one node',
+      { packages: [makePackage('web', { nodes: ['alpha'] })], placements: ['web@alpha'] },
+      '-',
+    ],
+    [
+      'the package is configured with failover never',
+      { ...TWO_NODES, packages: [makePackage('web', { failover: 'never' })] },
+      '-',
+    ],
+    [
+      'the configuration disables the package',
+      { ...TWO_NODES, packages: [makePackage('web', { enabled: false })] },
+      '-',
+    ],
+    ['the package is not running', { packages: PAIR, placements: ['web@alpha halt'] }, '-'],
+    [
+      'failover is manual and the standby is halted',
+      {
+        ...TWO_NODES,
+        packages: [makePackage('web', { nodes: ['alpha', 'beta'], failover: 'manual' })],
+        orders: { haltedNodes: ['beta'] },
+      },
+      'an operator took beta out of service',
+    ],
+  ])(
+    'the failover prediction names the standby node that would take over, or the reason why none can, when %s',
+    (_, setup, expected) => expect(placeOf(setup)).toBe(expected),
+  );
+
+  it('no standby node is reported as ready if the cluster would lose its quorum along with the active node', () => {
+    expect(placeOf(TWO_NODES, 'web', true)).toBe('the cluster would have no quorum without alpha');
+    expect(
+      placeOf({ packages: [makePackage('web', { nodes: ['alpha'] })], placements: ['web@alpha'] }, 'web', true),
+    ).toBe('-');
+  });
+
+  it('all packages of a node must fit on the standby nodes together, and no warning is given if the configuration never had room', () => {
+    const packages = [makePackage('web', { weight: 6 }), makePackage('mail', { weight: 6 })];
+    const setup: SnapshotSetup = {
+      packages,
+      placements: ['web@alpha', 'mail@alpha'],
+      capacities: { alpha: 20, beta: 10, gamma: 10 },
+    };
+    expect([placeOf(setup), placeOf(setup, 'mail')]).toEqual(['ok', 'ok']);
+    const halted: SnapshotSetup = { ...setup, orders: { haltedNodes: ['gamma'] } };
+    expect([placeOf(halted), placeOf(halted, 'mail')]).toEqual(['ok', 'an operator took gamma out of service']);
+    const small: SnapshotSetup = { ...setup, capacities: { alpha: 20, beta: 10, gamma: 5 } };
+    expect([placeOf(small), placeOf(small, 'mail')]).toEqual(['ok', '-']);
+  });
+
+  it('a dependent package is predicted to fail over with its dependency, or to stay down with it', () => {
+    const packages = [
+      makePackage('store', { nodes: ['alpha', 'beta'] }),
+      makePackage('web', { nodes: ['alpha', 'beta'], dependsOn: ['store'] }),
+    ];
+    const setup: SnapshotSetup = { packages, placements: ['store@alpha', 'web@alpha'] };
+    expect([placeOf(setup, 'store'), placeOf(setup)]).toEqual(['ok', 'ok']);
+    const halted: SnapshotSetup = { ...setup, orders: { haltedNodes: ['beta'] } };
+    expect([placeOf(halted, 'store'), placeOf(halted)]).toEqual([
+      'an operator took beta out of service',
+      'it depends on store, which would stay down',
+    ]);
+  });
+});
