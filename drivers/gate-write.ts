@@ -7,7 +7,7 @@
  *    └───────── the token expired ──────────┘
  */
 import type { GateOutcome, Ms } from '../src/core/input.js';
-import type { GateRelay } from '../src/core/relay.js';
+import type { GateRelay } from '../src/core/io/relay.js';
 
 /**
  * A safety margin for clock granularity and kernel ticks, between checking the lease and the nftables transaction

@@ -16,7 +16,7 @@ import { LineSplitter } from '../src/client/lines.js';
 import { decodeTextFile } from '../src/config/reading/text-file.js';
 import { parseYamlDocument, YamlDocumentError } from '../src/config/reading/yaml-reader.js';
 import { formatConfigDuration, parseDuration } from '../src/config/values/duration.js';
-import { formatRecordingLine, parseRecordingLine, type RecordedInput } from '../src/core/recording.js';
+import { formatRecordingLine, parseRecordingLine, type RecordedInput } from '../src/core/io/recording.js';
 
 vi.setConfig({ testTimeout: 60_000 });
 const folder = mkdtempSync(join(tmpdir(), 'baton-parsers-'));

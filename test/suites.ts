@@ -51,7 +51,7 @@ export const RELEASE_ONLY = [
   'test/core/placement/planned-moves/warning-slow.test.ts',
   'test/core/reachability/reachability-slow.test.ts',
   'test/core/reconfig/apply-slow.test.ts',
-  'test/core/recording-kernel.test.ts',
+  'test/core/io/recording-kernel.test.ts',
   'test/core/snapshot-slow.test.ts',
   'test/core/takeover/floating/floating-net-slow.test.ts',
   'test/core/takeover/floating/floating.property-slow.test.ts',

@@ -75,9 +75,14 @@ const isLayered = (path: string): boolean => /^(?:src|drivers)\//.test(path);
 const STAGES = ['wire', 'health', 'membership', 'reachability', 'placement', 'takeover', 'reconfig'];
 const stageOf = (path: string): number => STAGES.indexOf(/^src\/core\/([^/]+)\//.exec(path)?.[1] ?? '');
 /** These files of `core` describe stored files or draw random numbers, and are not part of the state machine. */
-const OUTSIDE_THE_MACHINE = ['src/core/recording.ts', 'src/core/revision-record.ts', 'src/core/random.ts'];
-const isMachineRoot = (path: string): boolean => /^src\/core\/[^/]+$/.test(path) && !OUTSIDE_THE_MACHINE.includes(path);
-const pureFiles = product.filter((path) => stageOf(path) >= 0 || isMachineRoot(path));
+const OUTSIDE_THE_MACHINE = [
+  'src/core/io/recording.ts',
+  'src/core/configured/revision-record.ts',
+  'src/core/base/random.ts',
+];
+const isSharedByStages = (path: string): boolean =>
+  path.startsWith('src/core/') && stageOf(path) < 0 && !OUTSIDE_THE_MACHINE.includes(path);
+const pureFiles = product.filter((path) => stageOf(path) >= 0 || isSharedByStages(path));
 
 /** Lists the imports of `paths` that `isWrong` rejects. */
 function wrongImports(
@@ -106,12 +111,12 @@ describe('layers', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('each stage of the state machine imports only from itself, from earlier stages, from the top of src/core, and types from src/config', () => {
+  test('each stage of the state machine imports only from itself, from earlier stages, from the shared files of src/core, and types from src/config', () => {
     const stageFiles = pureFiles.filter((path) => stageOf(path) >= 0);
     const wrong = wrongImports(stageFiles, (path, module, typeOnly) => {
       if (stageOf(module) >= 0) return stageOf(module) > stageOf(path);
       if (module.startsWith('src/config/')) return !typeOnly;
-      return !isMachineRoot(module) || module === 'src/core/node.ts';
+      return !isSharedByStages(module) || module === 'src/core/node.ts';
     });
     expect(wrong).toEqual([]);
   });
@@ -133,12 +138,12 @@ describe('layers', () => {
       'src/config/',
       [
         'input.ts',
-        'revision.ts',
-        'time.ts',
-        'secret.ts',
-        'address-label.ts',
-        'arbiter-location.ts',
-        'routed.ts',
+        'configured/revision.ts',
+        'base/time.ts',
+        'configured/secret.ts',
+        'configured/address-label.ts',
+        'configured/arbiter-location.ts',
+        'configured/routed.ts',
         'membership/leases/lease-duration.ts',
         'wire/macvlan.ts',
       ],
@@ -150,12 +155,12 @@ describe('layers', () => {
         'input.ts',
         'status.ts',
         'request.ts',
-        'reason.ts',
-        'cause.ts',
-        'placement-causes.ts',
+        'reporting/reason.ts',
+        'reporting/cause.ts',
+        'reporting/placement-causes.ts',
         'event-catalog.ts',
-        'avoidance.ts',
-        'back-off.ts',
+        'base/avoidance.ts',
+        'base/back-off.ts',
       ],
     ],
   ])('%s imports only a few self-contained files from core', (folder, allowed) => {

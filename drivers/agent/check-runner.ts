@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import type { AgentOutcome, CheckFailure, Ms } from '../../src/core/input.js';
-import { lastOutputLine } from '../../src/core/journal.js';
+import { lastOutputLine } from '../../src/core/reporting/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
@@ -13,7 +13,7 @@ import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
 import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
-import { secretsInCommand } from '../../src/core/secret.js';
+import { secretsInCommand } from '../../src/core/configured/secret.js';
 
 /**
  * If a check's timeout fires this much too late, this process was stalled, so the timeout says nothing about the

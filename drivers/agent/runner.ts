@@ -9,7 +9,7 @@ import { monotonicMs } from '../linux/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from './user.js';
-import { redactSecrets } from '../../src/core/secret.js';
+import { redactSecrets } from '../../src/core/configured/secret.js';
 
 /** The environment variables that every program gets. */
 export const CLEAN_ENVIRONMENT = {

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
-import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/secret.js';
+import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/configured/secret.js';
 import { hasMonitorPassed } from '../../src/core/takeover/program/result.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';

@@ -14,7 +14,7 @@
  */
 import type { Action, ConfigFileAction } from '../../src/core/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
-import { isDeepEqual } from '../../src/core/equality.js';
+import { isDeepEqual } from '../../src/core/base/equality.js';
 import type { Input, Ms } from '../../src/core/input.js';
 import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
@@ -28,7 +28,7 @@ import { isAnyDescriptorReady, pauseWhenSpinning } from './syscalls.js';
 import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type StateWriteCompletedInput, StateStore } from './state-store.js';
 import { monotonicMs, WakeTimer } from './wake-timer.js';
-import type { ProbeInput } from '../../src/core/probe-io.js';
+import type { ProbeInput } from '../../src/core/io/probe-io.js';
 import { ClientWatcher } from './clients/client-watcher.js';
 import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 

@@ -11,7 +11,7 @@
  */
 import type { Action } from '../../src/core/action.js';
 import type { Input, Ms } from '../../src/core/input.js';
-import type { DrainAction, RelayInput } from '../../src/core/relay.js';
+import type { DrainAction, RelayInput } from '../../src/core/io/relay.js';
 import type { ClientRulePort } from './clients/rule-writer.js';
 import type { ThreadPort } from './thread-port.js';
 

@@ -1,12 +1,12 @@
 /**
  * The program behind the provider commands that baton ships. Its argument names the provider, and it follows the same
- * contract as a user's own commands (src/core/provider-command.ts).
+ * contract as a user's own commands (src/core/io/provider-command.ts).
  *
  * For `baton check --host`, it also has the action `check`, which looks up the address and the IDs in
  * BATON_PROVIDER_IDS. It prints a line `missing=TEXT` or `unchecked=TEXT` for each problem.
  */
 import type { ShippedProvider } from '../../src/config/model/provider-address.js';
-import { RATE_LIMITED_EXIT_CODE } from '../../src/core/provider-command.js';
+import { RATE_LIMITED_EXIT_CODE } from '../../src/core/io/provider-command.js';
 import { readEnvironmentFile } from './environment-file.js';
 import { NotFoundError, RateLimitedError } from './provider-cli.js';
 import { SHIPPED_COMMANDS } from './shipped.js';

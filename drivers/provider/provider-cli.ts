@@ -1,7 +1,7 @@
 /** Finds and runs a provider's own command-line program, which does the authentication and speaks the API. */
 import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { isSecret, redactSecrets } from '../../src/core/secret.js';
+import { isSecret, redactSecrets } from '../../src/core/configured/secret.js';
 import { whyProgramIsUnsafeToRun } from '../agent/trust.js';
 import { runToolSync } from '../host-tool.js';
 

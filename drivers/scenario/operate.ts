@@ -5,9 +5,9 @@ import {
   listRequestFields,
   type NonConfigOperatorRequest,
   type RequestField,
-} from '../../src/core/request-fields.js';
+} from '../../src/core/io/request-fields.js';
 import { REPORTED_STATES, type OperatorRequest } from '../../src/core/request.js';
-import type { ConfigTextId } from '../../src/core/revision.js';
+import type { ConfigTextId } from '../../src/core/configured/revision.js';
 import { duration } from './scenario.js';
 
 const OPTIONS = {

@@ -1,7 +1,7 @@
 /** Counts what clients get from each port of a host's virtual IPs, as `drivers/linux/clients` does with nftables. */
 import type { Package } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/input.js';
-import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../src/core/probe-io.js';
+import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../src/core/io/probe-io.js';
 import type { Host } from './host.js';
 import { packagesByAddress, serviceOnPort } from './service-ports.js';
 import type { Packet } from './wire.js';

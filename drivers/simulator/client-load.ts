@@ -4,7 +4,7 @@
  * scenario asks for it.
  */
 import type { Ms } from '../../src/core/input.js';
-import { RELAY_LINGER_MS } from '../../src/core/relay.js';
+import { RELAY_LINGER_MS } from '../../src/core/io/relay.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';

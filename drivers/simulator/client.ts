@@ -3,7 +3,7 @@
  * records address announcements.
  */
 import type { Package } from '../../src/config/cluster.js';
-import { backOffDelayMs } from '../../src/core/back-off.js';
+import { backOffDelayMs } from '../../src/core/base/back-off.js';
 import { decodeArp, isGratuitousArp } from '../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../src/core/wire/ip.js';

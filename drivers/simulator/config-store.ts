@@ -6,7 +6,7 @@ import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change
 import type { Cluster } from '../../src/config/cluster.js';
 import { describeDraft, isChangedAlone } from '../../src/config/draft.js';
 import { ClusterFileError } from '../../src/config/problem.js';
-import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
+import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../src/core/configured/revision.js';
 import {
   shouldOverwriteConfigFile,
   classifyConfigFileOnDisk,
@@ -15,7 +15,7 @@ import {
   selectStartupConfig,
   withRunningConfig,
   type RevisionRecord,
-} from '../../src/core/revision-record.js';
+} from '../../src/core/configured/revision-record.js';
 import type { ScenarioConfigFiles } from './cluster-files.js';
 import type { SimulatedStateDisk } from './disk.js';
 import type { Host } from './host.js';

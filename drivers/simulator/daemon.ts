@@ -5,18 +5,18 @@
 import type { Action, ConfigFileAction, KernelNetworkChange } from '../../src/core/action.js';
 import { computeConfigChange } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import { arbiterHosts } from '../../src/core/arbiter-location.js';
+import { arbiterHosts } from '../../src/core/configured/arbiter-location.js';
 import type { Input, MoveListenerInput, Ms } from '../../src/core/input.js';
 import {
   CryptoCallRecorder,
   RECORDING_FORMAT,
   type RecordedInput,
   type RecordingStart,
-} from '../../src/core/recording.js';
+} from '../../src/core/io/recording.js';
 import { Node } from '../../src/core/node.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
-import type { RunningConfig } from '../../src/core/revision.js';
+import type { RunningConfig } from '../../src/core/configured/revision.js';
 import { requiredArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import { floatingAddressStrings } from '../../src/core/takeover/floating-address.js';
 import { usesGate } from '../../src/core/takeover/floating/gate-request.js';

@@ -19,8 +19,8 @@ import { ipFamily } from '../../src/core/wire/ip.js';
 import { decodePathTestFrame, PATH_TEST_IP } from '../../src/core/wire/path-test.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { NicCounters, Input, Ms } from '../../src/core/input.js';
-import { PROVIDER_RUN_PREFIX } from '../../src/core/provider-command.js';
-import { DRAIN_HOOK_PREFIX } from '../../src/core/relay.js';
+import { PROVIDER_RUN_PREFIX } from '../../src/core/io/provider-command.js';
+import { DRAIN_HOOK_PREFIX } from '../../src/core/io/relay.js';
 import { passesArpFilter, type ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { AgentChannel, FenceAgentAction } from '../agent/agent-port.js';
 import type { Driver } from '../driver.js';
@@ -38,7 +38,7 @@ import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
 import type { Datagram, PacketTrace } from './wire.js';
 import { ResultBatcher } from '../agent/result-batcher.js';
-import { batchIntervalMs } from '../../src/core/batching.js';
+import { batchIntervalMs } from '../../src/core/base/batching.js';
 
 /** The delay between a change in the kernel and the arrival of its netlink message in the engine. */
 const OBSERVE_MS = { from: 0.2, to: 1.5 };

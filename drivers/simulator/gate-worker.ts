@@ -5,7 +5,7 @@
  */
 import type { Action } from '../../src/core/action.js';
 import type { GateOutcome, Input, Ms } from '../../src/core/input.js';
-import type { DrainAction, RelayInput } from '../../src/core/relay.js';
+import type { DrainAction, RelayInput } from '../../src/core/io/relay.js';
 import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../gate-write.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';

@@ -9,7 +9,7 @@ import { floatingAddressStrings } from '../../src/core/takeover/floating-address
 import { usesGate } from '../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../route-text.js';
 import { addAddress } from './addresses.js';
-import { arbiterHosts } from '../../src/core/arbiter-location.js';
+import { arbiterHosts } from '../../src/core/configured/arbiter-location.js';
 import { Arbiter } from './arbiter.js';
 import { Bridge, connectBridgesWithTrunk, type Port } from './bridge.js';
 import type { Cable } from './cable.js';

@@ -1,7 +1,7 @@
 /** Simulates the requests that a client sends to the ports of the addresses that it pings. */
 import type { Package } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/input.js';
-import type { ServicePort } from '../../src/core/probe-io.js';
+import type { ServicePort } from '../../src/core/io/probe-io.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { Host } from './host.js';
 import { isLinkLocal } from './prefix.js';

@@ -5,7 +5,7 @@
 import type { Package } from '../../src/config/cluster.js';
 import { endpointOfCheck } from '../../src/config/model/check-endpoint.js';
 import type { CheckFailure, Ms } from '../../src/core/input.js';
-import type { ProbeAction, ProbeInput } from '../../src/core/probe-io.js';
+import type { ProbeAction, ProbeInput } from '../../src/core/io/probe-io.js';
 import { ipFamily } from '../../src/core/wire/ip.js';
 import type { AgentChannelInput, HealthCheckResultInput, RunHealthCheckAction } from '../agent/agent-port.js';
 import type { Host } from './host.js';

@@ -3,7 +3,7 @@
  * effect later, whatever has happened to the node that sent it.
  */
 import type { Ms } from '../../src/core/input.js';
-import { RATE_LIMITED_EXIT_CODE } from '../../src/core/provider-command.js';
+import { RATE_LIMITED_EXIT_CODE } from '../../src/core/io/provider-command.js';
 import type { ProviderFault } from '../scenario/scenario.js';
 import type { Random } from './random.js';
 import type { HealFault, SimulationEnvironment } from './wire.js';

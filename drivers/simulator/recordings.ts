@@ -1,7 +1,7 @@
 /** Writes flight recordings of simulated daemons in batond's format, one file per daemon run. */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatRecordingLine, type RecordedInput, type RecordingStart } from '../../src/core/recording.js';
+import { formatRecordingLine, type RecordedInput, type RecordingStart } from '../../src/core/io/recording.js';
 
 /** The number of characters that are buffered before they are written. */
 const CHUNK_CHARS = 1 << 20;

@@ -1,8 +1,8 @@
 /** Determines the addresses and ports at which the simulated clients use a package. */
 import type { CheckTarget, Package } from '../../src/config/cluster.js';
 import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
-import { memoizeByObject } from '../../src/core/computed-once.js';
-import type { ServicePort } from '../../src/core/probe-io.js';
+import { memoizeByObject } from '../../src/core/base/computed-once.js';
+import type { ServicePort } from '../../src/core/io/probe-io.js';
 
 export type ClientPort = Omit<ServicePort, 'address'>;
 

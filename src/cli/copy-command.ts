@@ -9,7 +9,7 @@ import { unknownNameMessage } from '../config/problem.js';
 import { NotActiveNodeError, runCopyJob, type CopyRunOptions } from '../companion/copy/run.js';
 import { copyTasksForNode, type CopyOutcome, type CopyTask } from '../companion/copy/task.js';
 import { redactArguments } from '../config/redaction/secrets.js';
-import { isDeepEqual } from '../core/equality.js';
+import { isDeepEqual } from '../core/base/equality.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
 import { copyOutcomeLines } from './output/copy-text.js';

@@ -14,7 +14,7 @@ import {
   whatIfInputFromStatus,
   type WhatIfClusterInput,
 } from '../simulation/what-if/situation.js';
-import type { ClusterConfigValidation, NodeConfigValidation } from '../core/revision.js';
+import type { ClusterConfigValidation, NodeConfigValidation } from '../core/configured/revision.js';
 import type { NodeStatus } from '../core/status.js';
 import { CommandFailure, EXIT } from './command.js';
 import { RevisionHistory } from './history.js';

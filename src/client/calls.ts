@@ -3,7 +3,7 @@
  * that is safe.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nextBackOffMs } from '../core/back-off.js';
+import { nextBackOffMs } from '../core/base/back-off.js';
 import type { MoveListener } from './move-watch.js';
 import type { Leaving, Moved } from './whereabouts.js';
 

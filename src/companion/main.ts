@@ -6,7 +6,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CompanionServiceName } from '../core/cause.js';
+import type { CompanionServiceName } from '../core/reporting/cause.js';
 import { Control } from '../client/control.js';
 import {
   enabledCompanionServices,

@@ -3,7 +3,7 @@
  * docs/operating/changing-configuration.md has the same information as a table.
  */
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
-import type { ConfigChangeImpact } from '../core/revision.js';
+import type { ConfigChangeImpact } from '../core/configured/revision.js';
 import { configuredArbiter } from './model/arbiter.js';
 import type { Cluster, Package, PackageResource } from './cluster.js';
 import { reservedNodeNameProblem } from './rules/reserved-names.js';

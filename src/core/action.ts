@@ -3,15 +3,15 @@
  * performs the actions in order, and their results come back as inputs. There are no timer actions, because deadlines
  * are kept in the state.
  */
-import type { Cause } from './cause.js';
+import type { Cause } from './reporting/cause.js';
 import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter/arbiter-record.js';
 import type { JournalEntry } from './status.js';
-import type { ProbeAction } from './probe-io.js';
-import type { DrainAction, GateRelay } from './relay.js';
+import type { ProbeAction } from './io/probe-io.js';
+import type { DrainAction, GateRelay } from './io/relay.js';
 import type { OperatorAnswer, PlannedMoveNotice } from './request.js';
-import type { RunningConfig, ConfigTextId } from './revision.js';
+import type { RunningConfig, ConfigTextId } from './configured/revision.js';
 
 /**
  * One change to the kernel's network state. Every step is idempotent: the driver treats EEXIST on add, and ENOENT,

@@ -8,13 +8,13 @@
  * line, and be read back.
  */
 import type { Cluster, PackageProgram } from '../config/cluster.js';
-import type { LinksReadInput } from './link-reading.js';
+import type { LinksReadInput } from './io/link-reading.js';
 import type { ArbiterAnswer } from './membership/arbiter/arbiter-record.js';
-import type { ProbeInput } from './probe-io.js';
-import type { RelayInput } from './relay.js';
+import type { ProbeInput } from './io/probe-io.js';
+import type { RelayInput } from './io/relay.js';
 import type { OperatorRequest } from './request.js';
-import type { ConfigReadResult, RunningConfig, ConfigTextId } from './revision.js';
-import type { Ms } from './time.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from './configured/revision.js';
+import type { Ms } from './base/time.js';
 
 export type { Ms };
 

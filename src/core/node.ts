@@ -14,21 +14,26 @@
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
 import type { Action } from './action.js';
-import { assessAvailability, findServiceFault, type AvailabilityRecord, type ServiceFacts } from './availability.js';
+import {
+  assessAvailability,
+  findServiceFault,
+  type AvailabilityRecord,
+  type ServiceFacts,
+} from './reporting/availability.js';
 import { currentReports, observePackage } from './placement/reporting/observation.js';
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
-import type { PathTableStatus } from './link-status.js';
+import type { PathTableStatus } from './reporting/link-status.js';
 import * as health from './health/monitor.js';
 import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js';
 import type { Input, Ms, NicObservation } from './input.js';
-import { nextRandom } from './random.js';
-import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
+import { nextRandom } from './base/random.js';
+import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './configured/revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import { isNetStranded } from './membership/peers/stranded-nets.js';
 import { packageChecksStatus } from './placement/candidates/check-results.js';
-import { clientNetsByPackage } from './client-nets.js';
+import { clientNetsByPackage } from './configured/client-nets.js';
 import { packagePrioritiesStatus } from './placement/candidates/priorities.js';
 import * as packages from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
@@ -36,7 +41,7 @@ import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { LocalPackageState, NodeEnvironment } from './environment.js';
 import { PART_KIND } from './wire/part.js';
-import type { Wording } from './wording.js';
+import type { Wording } from './reporting/wording.js';
 
 export interface NodeOptions {
   cluster: Cluster;

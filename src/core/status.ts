@@ -1,17 +1,23 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
-import type { Avoidance } from './avoidance.js';
-import type { DrainOutcome } from './relay.js';
+import type { Avoidance } from './base/avoidance.js';
+import type { DrainOutcome } from './io/relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
-import type { HealthReason, NicHealth } from './nic-health.js';
+import type { HealthReason, NicHealth } from './reporting/nic-health.js';
 import type { JournalEvent } from './event-catalog.js';
 
-export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './nic-health.js';
+export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
-import type { Reason } from './reason.js';
+import type { Reason } from './reporting/reason.js';
 import type { ClusterRequest } from './request.js';
-import type { LinkDetails, LinkQualityStatus } from './link-status.js';
-import type { Revision, RevisionOrigin } from './revision.js';
-import type { SilenceDoubt, PortStatus, QuorumWaitCode, ReachabilityEvidence, StandbyFault } from './status-details.js';
+import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
+import type { Revision, RevisionOrigin } from './configured/revision.js';
+import type {
+  SilenceDoubt,
+  PortStatus,
+  QuorumWaitCode,
+  ReachabilityEvidence,
+  StandbyFault,
+} from './reporting/status-details.js';
 
 /**
  * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in

@@ -5,8 +5,8 @@
 import { monotonicMs } from '../../drivers/linux/wake-timer.js';
 
 import type { Alarm, JournalEntry } from '../core/status.js';
-import type { AlarmFacts, DaemonAlarm } from '../core/alarm.js';
-import { alarmEvent, buildAlarm } from '../core/journal.js';
+import type { AlarmFacts, DaemonAlarm } from '../core/reporting/alarm.js';
+import { alarmEvent, buildAlarm } from '../core/reporting/journal.js';
 import { alarmWords } from '../render/alarm/catalog.js';
 
 export class DaemonAlarms {

@@ -25,7 +25,7 @@ import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
 import { hooksOnNode } from '../config/model/hook.js';
 import { keyId } from '../config/key.js';
-import { isDeepEqual } from '../core/equality.js';
+import { isDeepEqual } from '../core/base/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import { stopTimeoutMs } from '../core/takeover/stop-limits.js';
 import { buildCommit, packageVersion } from '../config/version.js';
@@ -60,7 +60,7 @@ import { lockStateDirectory } from './startup/state-lock.js';
 import { StopTimeout } from './startup/stop-timeout.js';
 import { DaemonThreads } from './engine/threads.js';
 import { StartupError } from '../host/startup-error.js';
-import { batchIntervalMs } from '../core/batching.js';
+import { batchIntervalMs } from '../core/base/batching.js';
 
 /**
  * The main thread ends the process this long after the engine thread should have stopped. The next daemon adopts

@@ -4,7 +4,7 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { COMPANION_SERVICES } from '../core/cause.js';
+import { COMPANION_SERVICES } from '../core/reporting/cause.js';
 import {
   enabledCompanionServices,
   COMPANION_SHUTDOWN_TIMEOUT_MS,

@@ -8,7 +8,7 @@ import { createArbiterClient, type ArbiterClient } from '../../drivers/arbiter/a
 import { configuredArbiter } from '../config/model/arbiter.js';
 import type { Cluster } from '../config/cluster.js';
 import { hooksOnNode } from '../config/model/hook.js';
-import { isDeepEqual } from '../core/equality.js';
+import { isDeepEqual } from '../core/base/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import type { DaemonAlarms } from './alarms.js';
 import { CompanionSupervisor } from './companion.js';

@@ -1,5 +1,5 @@
 /** Pure functions that compare the configuration with one host, and find the NICs that cannot do what it requires. */
-import { isRoutedNet } from '../core/routed.js';
+import { isRoutedNet } from '../core/configured/routed.js';
 import { isMacvlanName } from '../core/wire/macvlan.js';
 import type { Cluster, ClusterNode, NodeNet } from '../config/cluster.js';
 import { closestMatch } from '../config/problem.js';

@@ -1,5 +1,5 @@
 /** Read-only queries for a package's current condition in a node's state. */
-import type { AlarmName } from '../core/cause.js';
+import type { AlarmName } from '../core/reporting/cause.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
@@ -7,8 +7,8 @@ import { compareVersions, type Placement, type StateVersion } from '../core/memb
 import type { Node } from '../core/node.js';
 import type { Alarm } from '../core/status.js';
 import type { LocalPackageState } from '../core/environment.js';
-import type { AvailabilityRecord } from '../core/availability.js';
-import type { Doubt } from '../core/status-details.js';
+import type { AvailabilityRecord } from '../core/reporting/availability.js';
+import type { Doubt } from '../core/reporting/status-details.js';
 import type { PackageAvailabilityPhase } from './service.js';
 
 /** A node that serves a package, and the epoch, which numbers that assignment of the package to a node. */

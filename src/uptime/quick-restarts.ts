@@ -2,7 +2,7 @@
 import type { Action } from '../core/action.js';
 import { describeCheck } from '../render/wording/checks.js';
 import type { Input, Ms } from '../core/input.js';
-import { findPackage } from '../core/lookup.js';
+import { findPackage } from '../core/base/lookup.js';
 import type { Node } from '../core/node.js';
 import type { RecoveryWithoutFailover } from './repairs.js';
 

@@ -9,7 +9,7 @@ import {
   type AvailabilityRecord,
   type ServiceFacts,
   type ServiceFault,
-} from '../core/availability.js';
+} from '../core/reporting/availability.js';
 import type { Package } from '../config/cluster.js';
 import { nodeOfMac } from '../core/health/monitor.js';
 import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';

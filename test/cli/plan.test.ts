@@ -8,7 +8,11 @@ import { changePlanText } from '../../src/cli/output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
 import type { Control } from '../../src/client/control.js';
 import { parseClusterFile } from '../../src/config/parse.js';
-import { initialRevisionRecord, configTextId, type RevisionLogEntry } from '../../src/core/revision-record.js';
+import {
+  initialRevisionRecord,
+  configTextId,
+  type RevisionLogEntry,
+} from '../../src/core/configured/revision-record.js';
 import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
 import { noColors } from '../../src/render/text/colors.js';

@@ -13,7 +13,9 @@ export const REPOSITORY_ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export function createProjectWithClient(): string {
   const folder = mkdtempSync(join(tmpdir(), 'baton-project-'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  const fromCore = ['back-off', 'event-catalog', 'placement-causes'].map((name) => `dist/src/core/${name}.js`);
+  const fromCore = ['base/back-off', 'event-catalog', 'reporting/placement-causes'].map(
+    (name) => `dist/src/core/${name}.js`,
+  );
   for (const path of ['package.json', 'dist/src/client', ...fromCore])
     cpSync(join(REPOSITORY_ROOT, path), join(folder, 'node_modules/baton', path), { recursive: true });
   return folder;

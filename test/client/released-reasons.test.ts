@@ -1,7 +1,7 @@
 /** Tests that the reasons and commands of released daemons, which are text, become the data that the advice needs. */
 import { expect, test } from 'vitest';
 import { upgradeStatus } from '../../src/client/released-status.js';
-import type { Reason } from '../../src/core/reason.js';
+import type { Reason } from '../../src/core/reporting/reason.js';
 import { commandLine, type ClusterRequest } from '../../src/core/request.js';
 import type { NodeStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from '../cli/bare-status.js';

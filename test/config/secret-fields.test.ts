@@ -12,7 +12,7 @@ import { withoutSecrets } from '../../src/config/redaction/secrets.js';
 import { redactNotifySecretsInText, textWithoutSecrets } from '../../src/config/redaction/redacted-config.js';
 import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
 import { TWO_NODE_CONFIG } from './two-nodes.js';
-import { redactSecrets, secretsInCommand } from '../../src/core/secret.js';
+import { redactSecrets, secretsInCommand } from '../../src/core/configured/secret.js';
 
 interface Schema {
   properties?: Record<string, Schema>;

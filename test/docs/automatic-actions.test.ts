@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { causesWhere } from '../../src/core/placement-causes.js';
+import { causesWhere } from '../../src/core/reporting/placement-causes.js';
 import { readRepositoryFile } from './markdown.js';
 
 test('the page of automatic actions lists exactly the causes of moves that no operator orders', () => {

@@ -90,8 +90,14 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     name: 'edited-file-overwritten',
     plants: 'a configuration file that was edited by hand is mistaken for an old revision and overwritten',
     because: 'what is lost is an edit, and no invariant looks at those',
-    edits: [{ file: 'src/core/revision-record.ts', find: "diskId === onDisk ? 'old' : 'edited'", replace: "'old'" }],
-    test: { file: 'test/core/revision-record.test.ts', name: 'the file on disk is a manual edit' },
+    edits: [
+      {
+        file: 'src/core/configured/revision-record.ts',
+        find: "diskId === onDisk ? 'old' : 'edited'",
+        replace: "'old'",
+      },
+    ],
+    test: { file: 'test/core/configured/revision-record.test.ts', name: 'the file on disk is a manual edit' },
   },
   {
     name: 'transfer-accepted-twice',

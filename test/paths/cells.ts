@@ -5,7 +5,7 @@
  *      └───── left ══════ middle ═════ right
  */
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
-import type { FaultyPathState, LinkFaultStatus } from '../../src/core/link-status.js';
+import type { FaultyPathState, LinkFaultStatus } from '../../src/core/reporting/link-status.js';
 import { blamedParts, type NetworkPart } from '../../src/simulation/invariant/network-parts.js';
 
 export const ROUTER = '10.77.0.254';

@@ -7,7 +7,7 @@ import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespa
 import { parseFault } from '../../drivers/scenario/fault.js';
 import { mergePoints, type LinkHistory } from '../../src/client/link-history.js';
 import type { LiveUpdate } from '../../src/companion/console/protocol.js';
-import type { LinkQualityStatus } from '../../src/core/link-status.js';
+import type { LinkQualityStatus } from '../../src/core/reporting/link-status.js';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
 import { isTargetPath, pathKey } from '../../src/render/measured-paths.js';
 import { routeOf } from '../../src/simulation/invariant/network-parts.js';

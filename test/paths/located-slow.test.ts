@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/fault.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { liveView } from '../../src/companion/console/view/live.js';
-import type { LinkFaultStatus } from '../../src/core/link-status.js';
+import type { LinkFaultStatus } from '../../src/core/reporting/link-status.js';
 import { PathSampler, SAMPLE_EACH_MS } from '../../src/daemon/link-history/sampler.js';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
 import { eventSentence } from '../../src/render/events/sentence.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { QuorumWait } from '../../src/core/status-details.js';
+import type { QuorumWait } from '../../src/core/reporting/status-details.js';
 import { quorumWaitWords } from '../../src/render/wording/status-details.js';
 
 test.each<[QuorumWait, string]>([

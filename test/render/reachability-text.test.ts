@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReachabilityEvidence } from '../../src/core/status-details.js';
+import type { ReachabilityEvidence } from '../../src/core/reporting/status-details.js';
 import { describeReachability } from '../../src/render/wording/status-details.js';
 
 type Probe = ReachabilityEvidence['probes'][number];

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Action } from '../../src/core/action.js';
-import { memoizeByObject } from '../../src/core/computed-once.js';
+import { memoizeByObject } from '../../src/core/base/computed-once.js';
 import type { Node } from '../../src/core/node.js';
 import { ChangedPackageTracker } from '../../src/uptime/changed-packages.js';
 import type { AvailabilityChangeEntry } from '../../src/uptime/service.js';

@@ -2,7 +2,7 @@
  * Performs `watch-clients`. Once a second, it brings the kernel's rules up to date, reads them, and reports any news.
  * The action itself only records the request, so it adds nothing to a failover. Native threads make the system calls.
  */
-import { nextBackOffMs } from '../../../src/core/back-off.js';
+import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
 import {
   EPHEMERAL_PORT_MIN,
@@ -10,7 +10,7 @@ import {
   type ProbeAction,
   type ProbeInput,
   type ServicePort,
-} from '../../../src/core/probe-io.js';
+} from '../../../src/core/io/probe-io.js';
 import { monotonicMs } from '../wake-timer.js';
 import { isListening, readListeners, type Listeners } from './listeners.js';
 import { decodePortKey, encodePortKey, type PortKey } from './port-key.js';

@@ -2,7 +2,7 @@
  * Lists the listening TCP sockets and the unconnected UDP sockets through sock_diag(7). The kernel does not walk its
  * table of TCP connections for this. Unlike `ListenerLookup`, it also finds sockets that are bound to an interface.
  */
-import type { ServicePort } from '../../../src/core/probe-io.js';
+import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
 import { DumpCollector } from '../netlink/dump.js';
 import { writeU32 } from '../netlink/host-order.js';

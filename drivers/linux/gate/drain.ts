@@ -5,7 +5,7 @@
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Ms } from '../../../src/core/input.js';
-import type { DrainAction } from '../../../src/core/relay.js';
+import type { DrainAction } from '../../../src/core/io/relay.js';
 import { addressKeyOf } from '../connection-key.js';
 import { hasIpvsService } from '../ipvs.js';
 import { countTrackedFlows, isTrackingUnreadable } from '../netlink/conntrack.js';

@@ -7,9 +7,9 @@
  *          ◀──gate-written, gate-lost──  ◀──other programs' transactions──
  *   netlink worker ──real server addresses──▶
  */
-import { nextBackOffMs } from '../../../src/core/back-off.js';
+import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
-import type { DrainAction } from '../../../src/core/relay.js';
+import type { DrainAction } from '../../../src/core/io/relay.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
 import { monotonicMs } from '../wake-timer.js';

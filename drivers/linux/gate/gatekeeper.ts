@@ -4,7 +4,7 @@
  * before the next one starts.
  */
 import type { GateOutcome, Ms } from '../../../src/core/input.js';
-import type { GateRelay } from '../../../src/core/relay.js';
+import type { GateRelay } from '../../../src/core/io/relay.js';
 import {
   generateGateTransactions,
   type GateTransactionResult,

@@ -4,7 +4,7 @@
  * forever, so this removes them. The engine requests that once the old floating addresses are off the NICs.
  */
 import type { GateOutcome } from '../../../src/core/input.js';
-import type { DrainAction } from '../../../src/core/relay.js';
+import type { DrainAction } from '../../../src/core/io/relay.js';
 import {
   drainWithoutGate,
   type GateAction,

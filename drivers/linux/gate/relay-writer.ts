@@ -2,8 +2,8 @@
  * Remembers which relayed moves the kernel's rules implement, and supplies the messages that a lease write needs in
  * order to change them. It shares the netlink session of `GateTableWriter`, so calls to the two must not overlap.
  */
-import { isDeepEqual } from '../../../src/core/equality.js';
-import type { GateRelay } from '../../../src/core/relay.js';
+import { isDeepEqual } from '../../../src/core/base/equality.js';
+import type { GateRelay } from '../../../src/core/io/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import {
   addElements,

@@ -4,7 +4,7 @@
  * reset. A table that has an owner but does not persist (Linux 5.12) survives the flush. It drops the resets that
  * `inet baton` has not passed, so the clients retransmit instead.
  */
-import type { GateRelay } from '../../../src/core/relay.js';
+import type { GateRelay } from '../../../src/core/io/relay.js';
 import {
   addElements,
   deleteTable,

@@ -1,7 +1,7 @@
 /** Reads a device's speed and duplex from sysfs. The kernel takes the rtnl lock for this, and may ask the firmware. */
 import { readFileSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { DeviceReading } from '../../../src/core/link-reading.js';
+import type { DeviceReading } from '../../../src/core/io/link-reading.js';
 import type { Link } from '../netlink/link.js';
 
 export type LinkMode = Pick<DeviceReading, 'speedMbps' | 'duplex' | 'isVirtual'>;

@@ -3,8 +3,8 @@
  * several, because many unmanaged switches forward LLDP.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { isDeepEqual } from '../../../src/core/equality.js';
-import type { SwitchPort } from '../../../src/core/link-status.js';
+import { isDeepEqual } from '../../../src/core/base/equality.js';
+import type { SwitchPort } from '../../../src/core/reporting/link-status.js';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
 
 /** Forged frames cannot make the table of a device grow beyond this. */

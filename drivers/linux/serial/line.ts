@@ -4,7 +4,7 @@
  *   opening ──open──▶ up ──EIO, ENXIO, hangup──▶ opening, retried with exponential backoff
  */
 import { closeSync, readSync, writeSync } from 'node:fs';
-import { nextBackOffMs } from '../../../src/core/back-off.js';
+import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { SerialLineConfig, SerialThreadEvent } from '../serial-port.js';
 import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../line.js';

@@ -3,7 +3,7 @@ import type { DaemonStatus } from '../../client/document.js';
 import type { Control } from '../../client/control.js';
 import { DAY_MS, LINK_HISTORY_MAX_MS, MINUTE_MS, type LinkHistory } from '../../client/link-history.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { LinkQualityStatus } from '../../core/link-status.js';
+import type { LinkQualityStatus } from '../../core/reporting/link-status.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
 import { BatonCommand, CommandFailure, EXIT } from '../command.js';
 import { readConfigOrAskDaemon } from '../readable-config.js';

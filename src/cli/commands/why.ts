@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import type { Avoidance } from '../../core/avoidance.js';
+import type { Avoidance } from '../../core/base/avoidance.js';
 import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../client/document.js';

@@ -1,5 +1,5 @@
 /** Turns the host facts that `baton doctor` collected into diagnoses, each with an exact fix. The functions are pure. */
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { onTheHost } from '../../host/container.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';

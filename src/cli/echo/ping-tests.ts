@@ -2,7 +2,7 @@
  * Plans and runs the ping tests of `baton test`, which sends small and large echo requests to the ping targets and the
  * other nodes on every network.
  */
-import { pingTargetsOf } from '../../core/routed.js';
+import { pingTargetsOf } from '../../core/configured/routed.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { HostNic } from '../../host/host.js';

@@ -3,7 +3,7 @@
  * run another version of baton.
  */
 import type { DaemonStatus } from '../../client/document.js';
-import type { RevisionOrigin } from '../../core/revision.js';
+import type { RevisionOrigin } from '../../core/configured/revision.js';
 import type { ConfigRevisionStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';

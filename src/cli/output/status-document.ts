@@ -1,5 +1,5 @@
 /** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
-import type { Avoidance } from '../../core/avoidance.js';
+import type { Avoidance } from '../../core/base/avoidance.js';
 import { describeAlarm, type AlarmDescription } from '../../render/alarm/describe.js';
 import {
   serviceStates,

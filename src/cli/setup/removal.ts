@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';

@@ -4,7 +4,7 @@ import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
-import { nodeWithAddress } from '../../core/arbiter-location.js';
+import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import {
   DEFAULT_TIE_BREAKER_PORT,
   formatTieBreakerAddress,

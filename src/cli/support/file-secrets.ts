@@ -7,7 +7,7 @@ import { parseCluster } from '../../config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../config/problem.js';
 import { findUrlTokens } from '../../config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
-import { secretValues, secretsInArgument } from '../../core/secret.js';
+import { secretValues, secretsInArgument } from '../../core/configured/secret.js';
 
 export interface ConfigSecretScan {
   /** The paths of the key file and the log, if they can be determined. */

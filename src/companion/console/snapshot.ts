@@ -10,11 +10,11 @@ import type { Cluster } from '../../config/cluster.js';
 import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
-import { causeTraits } from '../../core/placement-causes.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import { onlyMonitors } from '../../core/takeover/involvement.js';
 import type { NodeLogEntry } from '../../simulation/pages/absence.js';
 import type { Ms } from '../../core/input.js';
-import type { Attachment } from '../../core/link-status.js';
+import type { Attachment } from '../../core/reporting/link-status.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
 export type PeerStatusOrError = { status: NodeStatus } | { error: string };

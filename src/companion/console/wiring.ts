@@ -1,6 +1,6 @@
 /** Arranges what batond knows about the switches and paths, so that the diagram and the matrix can draw it. */
 import type { Cluster } from '../../config/cluster.js';
-import type { Attachment } from '../../core/link-status.js';
+import type { Attachment } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { inferWiring, type ConnectivityEntry, type InferredWiring } from '../../simulation/what-if/wiring.js';
 import type { DaemonStatus } from '../../client/document.js';

@@ -4,7 +4,7 @@
  * disabled with exit code 1. Because the drill caused that, it starts the package on a node where it has just run
  * successfully.
  */
-import { causeTraits } from '../../core/placement-causes.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { Ms } from '../../core/input.js';
 import type { PackageStatus } from '../../core/status.js';
 import { findPackageStatus } from './blockers.js';

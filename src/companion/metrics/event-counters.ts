@@ -6,7 +6,7 @@
  * used is initialized to 0.
  */
 import { Counter, Histogram, Registry } from 'prom-client';
-import { causesWhere } from '../../core/placement-causes.js';
+import { causesWhere } from '../../core/reporting/placement-causes.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { JournalEntry, PackageStatus } from '../../core/status.js';
 

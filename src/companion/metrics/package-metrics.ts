@@ -4,10 +4,10 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-state.js';
-import { causeTraits } from '../../core/placement-causes.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import { needsManualFencing } from '../../core/membership/fencing/exclusive.js';
 import type { PackageStatus, ProgramStatus } from '../../core/status.js';
-import type { PortTotals } from '../../core/status-details.js';
+import type { PortTotals } from '../../core/reporting/status-details.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
 
 const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;

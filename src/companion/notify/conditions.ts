@@ -5,7 +5,7 @@
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
-import type { Reason } from '../../core/reason.js';
+import type { Reason } from '../../core/reporting/reason.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { fixSentence } from '../../render/alarm/fix.js';
 import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';

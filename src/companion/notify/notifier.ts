@@ -6,7 +6,7 @@ import type { JournalLine } from '../../client/document.js';
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
-import { causeTraits } from '../../core/placement-causes.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { NodeStatus } from '../../core/status.js';
 import { currentConditions } from './conditions.js';
 import {

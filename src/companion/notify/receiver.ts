@@ -4,9 +4,9 @@ import { escapeControlCharacters } from '../../config/reading/characters.js';
 import type { NotifyDestination, Notification } from '../../config/model/notification.js';
 import { parseServerUrl } from '../../config/values/server-url.js';
 import { receiverSecrets } from '../../config/redaction/secrets.js';
-import { backOffDelayMs } from '../../core/back-off.js';
+import { backOffDelayMs } from '../../core/base/back-off.js';
 import type { Ms } from '../../core/input.js';
-import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
+import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
 import { truncateText, type NotificationMessage } from './message.js';
 import {
   AccessDeniedError,

@@ -1,5 +1,5 @@
 /** Schedules the retries that take minutes or hours. They are stored in the outbox, with wall clock times. */
-import { backOffDelayMs } from '../../core/back-off.js';
+import { backOffDelayMs } from '../../core/base/back-off.js';
 import type { Ms } from '../../core/input.js';
 import { hashId, type NotificationMessage } from './message.js';
 import { OUTBOX_CAPACITY, type DeferredMail, type Outbox } from './outbox.js';

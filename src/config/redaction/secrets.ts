@@ -31,7 +31,7 @@ import {
   secretsInUrls,
   secretsInArgument,
   redactUrlQuery,
-} from '../../core/secret.js';
+} from '../../core/configured/secret.js';
 import { shellWord } from '../shell-quote.js';
 
 /**

@@ -5,7 +5,7 @@
 import { configuredArbiter } from '../model/arbiter.js';
 import type { Cluster } from '../cluster.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
-import { arbiterHosts, hasVotingArbiter, nodesHostingArbiter } from '../../core/arbiter-location.js';
+import { arbiterHosts, hasVotingArbiter, nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
 
 const ENDPOINTS: ConfigKeyPath = ['quorum', 'arbiter', 'etcd', 'endpoints'];
 const TIE_BREAKER_ADDRESS: ConfigKeyPath = ['quorum', 'arbiter', 'baton', 'address'];

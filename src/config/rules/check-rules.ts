@@ -3,7 +3,7 @@ import type { Cluster, HealthCheck, Package } from '../cluster.js';
 import { loopbackAddresses } from '../model/check-endpoint.js';
 import type { ConfigFinding } from '../problem.js';
 import { formatCommandList, splitCommandLine } from '../values/command-line.js';
-import { redactSecrets, secretsInCommand } from '../../core/secret.js';
+import { redactSecrets, secretsInCommand } from '../../core/configured/secret.js';
 
 /** The default ports of the databases whose read-only replicas accept connections. */
 const DATABASE_PORTS: Record<number, string | undefined> = { 5432: 'PostgreSQL', 6379: 'Redis' };

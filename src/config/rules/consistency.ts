@@ -20,7 +20,7 @@ import { checkFenceAgents } from './fence-parameters.js';
 import { checkFloatingMacs } from './macs.js';
 import { checkPackagePrograms } from './program-rules.js';
 import { checkRoutedNets } from './routed-rules.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { whySerialTooSlow } from './serial-line.js';
 import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 import { checkStorageSettings } from './storage-rules.js';

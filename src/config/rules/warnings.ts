@@ -10,7 +10,7 @@ import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { findNfsWarnings } from './nfs-rules.js';
 import { warnStorageOrder } from './storage-order.js';
 import { findStorageWarnings } from './storage-rules.js';

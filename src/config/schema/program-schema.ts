@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { z } from 'zod';
-import { redactParameterValue } from '../../core/secret.js';
+import { redactParameterValue } from '../../core/configured/secret.js';
 import type { PackageProgram, PackageResource } from '../cluster.js';
 import { findRouteDestination, hostnameResourceCommands, routingResourceCommands } from '../host-commands.js';
 import * as field from './value-schemas.js';

@@ -4,9 +4,9 @@
  * marks nothing up or down.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { isDeepEqual } from '../equality.js';
-import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
-import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
+import { isDeepEqual } from '../base/equality.js';
+import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
+import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeats/heartbeat-schedule.js';
 import { retainConfiguredLinks } from './link-details/readings.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
@@ -16,7 +16,7 @@ import { raiseNicSequenceNumbersToMax } from './sessions/session.js';
 import { retainConfiguredQuality } from './quality/quality.js';
 import { initialState } from './initial-state.js';
 import { nicKey, type HealthContext, type HealthState } from './state.js';
-import { findPackage } from '../lookup.js';
+import { findPackage } from '../base/lookup.js';
 
 /** Migrates the health state from the configuration `before` to the new one, which is already in `context.env`. */
 export function applyConfig(context: HealthContext, before: Cluster): void {

@@ -79,7 +79,7 @@ import { discardSilenceSince, measureTargetReply } from './targets/target-loss.j
 import { followUpTargetReply } from './targets/target-requests.js';
 import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './targets/target.js';
 import { fullPollIntervalMs, pollGraceMs } from './poller/window.js';
-import { batchIntervalMs } from '../batching.js';
+import { batchIntervalMs } from '../base/batching.js';
 
 export type { NicHealthVerdict } from './interfaces/nic-state.js';
 export type { HealthState } from './state.js';

@@ -1,6 +1,6 @@
 /** Summarizes this node's health as it concerns one package, for code that observes the state machine from outside. */
 import type { HealthCheck, Package } from '../../config/cluster.js';
-import { clientNetsByPackage } from '../client-nets.js';
+import { clientNetsByPackage } from '../configured/client-nets.js';
 import type { HealthReason } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import { checkResultOnNode, ownPriority, passesRequiredChecks } from './checks/check.js';

@@ -4,7 +4,7 @@
  * health checks.
  */
 import type { MissingRoute } from '../wire/health-flags.js';
-import type { HealthInputDropReason } from '../cause.js';
+import type { HealthInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { CheckFailure, Ms } from '../input.js';

@@ -1,9 +1,9 @@
 /** Builds the health stage's part of the node status. */
 import { failbackHeldUntil } from './interfaces/verdict.js';
-import { heldNic, type Avoidance } from '../avoidance.js';
+import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
-import type { PathTableStatus } from '../link-status.js';
+import type { PathTableStatus } from '../reporting/link-status.js';
 import type {
   Alarm,
   DecisionExplanation,

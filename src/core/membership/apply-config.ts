@@ -3,10 +3,10 @@
  * is kept.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { isDeepEqual } from '../equality.js';
-import { retainEntries } from '../removed-names.js';
+import { isDeepEqual } from '../base/equality.js';
+import { retainEntries } from '../configured/removed-names.js';
 import type { HealthState } from '../health/state.js';
-import { runsRevision } from '../revision.js';
+import { runsRevision } from '../configured/revision.js';
 import type { NodeEnvironment } from '../environment.js';
 import { initialArbiterState } from './arbiter/arbiter.js';
 import { handleCoordinatorDeparture } from './elections/election.js';
@@ -14,7 +14,7 @@ import { membershipKind } from './voters/quorum-switch.js';
 import { becomeFollower } from './elections/role.js';
 import { NEVER, otherNodeNames, type MembershipContext, type MembershipState } from './state.js';
 import { publishHeartbeatHeader } from './peers/heartbeat-header.js';
-import { clearAlarm } from '../journal.js';
+import { clearAlarm } from '../reporting/journal.js';
 
 /**
  * Migrates the membership state from the old configuration `before` to the new one, which is already in

@@ -14,7 +14,7 @@
  * Messages and results only change the state. `reconcile` is the one place that then acts on that state. A coordinator
  * therefore commits and announces the commit in the same step that brings the last reply.
  */
-import type { Cause, MembershipInputDropReason } from '../cause.js';
+import type { Cause, MembershipInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import {
   decodeMembershipMessage,
@@ -24,8 +24,8 @@ import {
 import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
-import { PROVIDER_RUN_PREFIX } from '../provider-command.js';
-import { DRAIN_HOOK_PREFIX } from '../relay.js';
+import { PROVIDER_RUN_PREFIX } from '../io/provider-command.js';
+import { DRAIN_HOOK_PREFIX } from '../io/relay.js';
 import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
 import type { AcceptedHeartbeat, NodeEnvironment } from '../environment.js';
 import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';

@@ -2,18 +2,18 @@
  * Defines the state of the membership stage, as plain data. Durable records and cluster states are replaced, never
  * mutated.
  */
-import type { Cause, MembershipInputDropReason } from '../cause.js';
+import type { Cause, MembershipInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import type { NodeCapabilities } from '../wire/capabilities.js';
 import type { MissingRoute, NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
 import type { AnsweredMessageId, MembershipMessage, RoleTransferMessage } from '../wire/membership-message.js';
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import type { DecisionInputs } from '../equality.js';
+import type { DecisionInputs } from '../base/equality.js';
 import type { ClientReachability } from '../health/targets/reach.js';
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Ms } from '../input.js';
-import type { Revision } from '../revision.js';
+import type { Revision } from '../configured/revision.js';
 import type { Alarm, DecisionExplanation, PeerHealth } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { LastSeenArbiterState } from './arbiter/arbiter-memory.js';

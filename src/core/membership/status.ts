@@ -1,5 +1,5 @@
 /** Produces the membership stage's status, event log entries and alarms. */
-import type { Cause } from '../cause.js';
+import type { Cause } from '../reporting/cause.js';
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
@@ -30,10 +30,10 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from './state.js';
-import type { AlarmFacts } from '../alarm.js';
+import type { AlarmFacts } from '../reporting/alarm.js';
 import { hasPingTargets } from '../health/poller/bridged.js';
-import { clearAlarm, raiseAlarm } from '../journal.js';
-import type { QuorumWait } from '../status-details.js';
+import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
+import type { QuorumWait } from '../reporting/status-details.js';
 
 /**
  * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact

@@ -2,9 +2,9 @@
  * Implements the coordinator's placement step, which compares the desired placements with the cluster state and
  * proposes at most one change.
  */
-import { nextHold } from '../avoidance.js';
-import { assert } from '../assert.js';
-import { logEvent, recordDecision } from '../journal.js';
+import { nextHold } from '../base/avoidance.js';
+import { assert } from '../base/assert.js';
+import { logEvent, recordDecision } from '../reporting/journal.js';
 import * as health from '../health/monitor.js';
 import { formatStateVersion, type OperatorOverrides } from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
@@ -21,8 +21,8 @@ import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplann
 import type { PlacementVerdict } from './verdict.js';
 import { holdMovesForListeners } from './planned-moves/warning.js';
 import { explainPlacementCause } from './reporting/wording.js';
-import { findPackage } from '../lookup.js';
-import { describeReasons } from '../wording.js';
+import { findPackage } from '../base/lookup.js';
+import { describeReasons } from '../reporting/wording.js';
 
 /** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
 export function coordinatePlacements(

@@ -8,11 +8,11 @@
  *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
 import { listAvoided } from './reporting/avoided.js';
-import { isHeld, type Avoidance } from '../avoidance.js';
+import { isHeld, type Avoidance } from '../base/avoidance.js';
 import type { Cluster } from '../../config/cluster.js';
-import { isDeepEqual } from '../equality.js';
-import { findPackage } from '../lookup.js';
-import { retainEntries } from '../removed-names.js';
+import { isDeepEqual } from '../base/equality.js';
+import { findPackage } from '../base/lookup.js';
+import { retainEntries } from '../configured/removed-names.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';

@@ -7,7 +7,7 @@
  * A move takes two changes: `halt` on the current node and, once the package is released there, the placement on the
  * new node (rules C6, C7). A prepared or relayed move takes one change, which names the old node as the source.
  */
-import { isHeld } from '../avoidance.js';
+import { isHeld } from '../base/avoidance.js';
 import type { Package } from '../../config/cluster.js';
 import type { OperatorOverrides } from '../membership/replication/cluster-state.js';
 import { isPlacementFrozen } from '../membership/leases/maintenance.js';
@@ -49,13 +49,13 @@ import {
   type PackagePlacementInputs,
   type PlacementVerdict,
 } from './verdict.js';
-import { causeTraits, type PlacementCause } from '../placement-causes.js';
+import { causeTraits, type PlacementCause } from '../reporting/placement-causes.js';
 import { moveIfUnreachable } from './policies/unreachable.js';
-import { assert } from '../assert.js';
-import { findPackage } from '../lookup.js';
+import { assert } from '../base/assert.js';
+import { findPackage } from '../base/lookup.js';
 import { directDependents } from './candidates/group.js';
-import { batchIntervalMs } from '../batching.js';
-import type { Reason } from '../reason.js';
+import { batchIntervalMs } from '../base/batching.js';
+import type { Reason } from '../reporting/reason.js';
 
 export interface PlacementDecision {
   verdicts: Record<string, PlacementVerdict>;

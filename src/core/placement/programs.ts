@@ -1,5 +1,5 @@
 /** Lists the configured programs of packages, and computes how long they may take. */
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, Package, PackageProgram, PackageResource } from '../../config/cluster.js';
 import type { Ms, ProgramRun } from '../input.js';
 

@@ -3,8 +3,8 @@
  * on every input gives the same decisions, but takes a third more CPU (measured with `scenario explore` over 12 seeds).
  * The explorer checks that no input is missing from the lists here (invariant S23).
  */
-import { isHeld } from '../avoidance.js';
-import { isDeepEqual, type DecisionInputs } from '../equality.js';
+import { isHeld } from '../base/avoidance.js';
+import { isDeepEqual, type DecisionInputs } from '../base/equality.js';
 import { PART_KIND } from '../wire/part.js';
 import { packagesWithChecks, checkResultOnNode, isNetUp, lossOnNet } from '../health/monitor.js';
 import * as membership from '../membership/member.js';
@@ -15,7 +15,7 @@ import { isCoordinator } from './requests/request-forwarding.js';
 import { packageNetNames } from './snapshot.js';
 import type { PackagesState, PlacementInputContext, PlacementStageContext, LastPlacementInputs } from './state.js';
 import { nextStoredTaskAnswerExpiry } from './requests/task.js';
-import { batchIntervalMs } from '../batching.js';
+import { batchIntervalMs } from '../base/batching.js';
 
 /** Returns whether no request, warning or orderly stop is in progress. */
 export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesState): boolean {

@@ -1,14 +1,14 @@
 /** Builds a snapshot of everything that is known at this moment, as the input to placement decisions. */
 import type { Cluster } from '../../config/cluster.js';
 import * as health from '../health/monitor.js';
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { exclusivePackages, findStorageUser, needsManualFencing } from '../membership/fencing/exclusive.js';
 import * as membership from '../membership/member.js';
 import { clientPathsByPackage } from '../health/routes/client-routes.js';
-import { isRoutedPackage } from '../routed.js';
-import { clientNetsByPackage } from '../client-nets.js';
+import { isRoutedPackage } from '../configured/routed.js';
+import { clientNetsByPackage } from '../configured/client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
 
 /**

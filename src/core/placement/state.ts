@@ -1,11 +1,11 @@
 /** Defines the state of the placement stage, as plain data, and the snapshot on which it bases its decisions. */
-import type { Hold } from '../avoidance.js';
+import type { Hold } from '../base/avoidance.js';
 import type { LossyNet } from '../health/monitor.js';
 import type { Action } from '../action.js';
 import type { Package } from '../../config/cluster.js';
-import type { DecisionInputs } from '../equality.js';
+import type { DecisionInputs } from '../base/equality.js';
 import type { PackageCheckResult } from '../health/monitor.js';
-import type { PlacementInputDropReason } from '../cause.js';
+import type { PlacementInputDropReason } from '../reporting/cause.js';
 import type { ClientPath } from '../health/routes/client-routes.js';
 import type { HealthState } from '../health/state.js';
 import type { PackagePrerequisites, Ms } from '../input.js';
@@ -15,8 +15,8 @@ import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
 import type { NodeEnvironment } from '../environment.js';
-import type { FenceWait } from '../reason.js';
-import type { Wording } from '../wording.js';
+import type { FenceWait } from '../reporting/reason.js';
+import type { Wording } from '../reporting/wording.js';
 
 /** An operator request that this node has received and not yet answered. */
 export interface PendingRequest {

@@ -4,7 +4,7 @@ import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/replication/cluster-state.js';
 import { clusterState } from '../membership/member.js';
-import { forwardingMs } from '../relay.js';
+import { forwardingMs } from '../io/relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';
 import type { ProbedPackage } from './plan.js';

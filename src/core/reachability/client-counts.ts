@@ -1,7 +1,7 @@
 /** Tells the driver which ports to count, and records its readings. */
-import { isDeepEqual } from '../equality.js';
+import { isDeepEqual } from '../base/equality.js';
 import type { Ms } from '../input.js';
-import type { PortReading, ProbeInput, ServicePort } from '../probe-io.js';
+import type { PortReading, ProbeInput, ServicePort } from '../io/probe-io.js';
 import { requestRound } from './attempts.js';
 import { clusterAddresses } from './cluster-addresses.js';
 import { probedPackages, virtualIps } from './plan.js';

@@ -3,8 +3,8 @@
  * those that the configuration does not name, in a heartbeat part that lists them as text, separated by spaces.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { memoizeByObject } from '../computed-once.js';
-import { isDeepEqual } from '../equality.js';
+import { memoizeByObject } from '../base/computed-once.js';
+import { isDeepEqual } from '../base/equality.js';
 import { setRecurringPart } from '../health/monitor.js';
 import { formatIp, parseIp } from '../wire/ip.js';
 import { PART_KIND } from '../wire/part.js';

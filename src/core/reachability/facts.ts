@@ -1,5 +1,5 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
-import { isHeld, nextHold } from '../avoidance.js';
+import { isHeld, nextHold } from '../base/avoidance.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';

@@ -9,7 +9,7 @@
 import type { CheckTarget } from '../../config/cluster.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
-import type { ServicePort } from '../probe-io.js';
+import type { ServicePort } from '../io/probe-io.js';
 import { observersOf } from './active-placement.js';
 import {
   announceAgain,

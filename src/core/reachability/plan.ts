@@ -1,11 +1,11 @@
 /** Derives the reachability probes from the configuration. Every node derives the same list, in the same order. */
 import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
-import { clientNetsByPackage } from '../client-nets.js';
-import { memoizeByObject } from '../computed-once.js';
+import { clientNetsByPackage } from '../configured/client-nets.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Ms } from '../input.js';
-import type { ServicePort } from '../probe-io.js';
-import { pingTargetsOf } from '../routed.js';
-import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../secret.js';
+import type { ServicePort } from '../io/probe-io.js';
+import { pingTargetsOf } from '../configured/routed.js';
+import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';
 import { formatIp, parseIp } from '../wire/ip.js';
 
 /** A ping from one virtual IP to one target. */

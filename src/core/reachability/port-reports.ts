@@ -2,7 +2,7 @@
  * Exchanges what the nodes know about the ports. The active node reports its verdicts. The others report their listeners
  * and connections, and repeat what is proven and what fails, so that a daemon that restarts learns it again.
  */
-import { isDeepEqual } from '../equality.js';
+import { isDeepEqual } from '../base/equality.js';
 import { setRecurringPart } from '../health/monitor.js';
 import { countDroppedInput } from '../health/state.js';
 import type { Ms } from '../input.js';

@@ -1,6 +1,6 @@
 /** Condenses the verdicts on a package's ports for the finding and the facts, and lists them for the status. */
 import type { Ms } from '../input.js';
-import type { PortEvidence, PortStatus } from '../status-details.js';
+import type { PortEvidence, PortStatus } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
 import { affectsPackage, answeringAddresses, trackRetirement } from './answering.js';
 import type { ProbedPackage } from './plan.js';

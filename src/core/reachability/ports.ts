@@ -6,7 +6,7 @@
 import type { CheckTarget } from '../../config/cluster.js';
 import { FAR_FUTURE, NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { EPHEMERAL_PORT_MIN } from '../probe-io.js';
+import { EPHEMERAL_PORT_MIN } from '../io/probe-io.js';
 import { observersOf } from './active-placement.js';
 import { announceAgain, requestRound } from './attempts.js';
 import { expireCounts } from './client-counts.js';

@@ -5,13 +5,13 @@
  *                                                                                      └────▶ facts ─▶ placement stage
  */
 import type { Cluster } from '../../config/cluster.js';
-import { isDeepEqual } from '../equality.js';
+import { isDeepEqual } from '../base/equality.js';
 import { NEVER } from '../health/state.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
-import { clearAlarm, logEvent, raiseAlarm, recordDecision } from '../journal.js';
+import { clearAlarm, logEvent, raiseAlarm, recordDecision } from '../reporting/journal.js';
 import { clusterState } from '../membership/member.js';
 import type { NodeStatus, ReachabilityStatus } from '../status.js';
-import type { PortEvidence, PortStatus, ProbeEvidence } from '../status-details.js';
+import type { PortEvidence, PortStatus, ProbeEvidence } from '../reporting/status-details.js';
 import { PART_KIND } from '../wire/part.js';
 import type { NodeEnvironment } from '../environment.js';
 import { trackActivePlacement } from './active-placement.js';

@@ -4,9 +4,9 @@
  * the node's own address is the control.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import { NEVER } from '../health/state.js';
-import { isMovableAddress } from '../movable-address.js';
+import { isMovableAddress } from '../io/movable-address.js';
 import type { Ms } from '../input.js';
 import { ipFamily, samePrefix } from '../wire/ip.js';
 import type { NodeEnvironment } from '../environment.js';

@@ -1,11 +1,11 @@
 /** Defines the state of the reachability stage, as plain data. */
-import type { Hold } from '../avoidance.js';
+import type { Hold } from '../base/avoidance.js';
 import type { Action } from '../action.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
-import type { ServicePort } from '../probe-io.js';
-import type { PortEvidence, ProbeEvidence } from '../status-details.js';
+import type { ServicePort } from '../io/probe-io.js';
+import type { PortEvidence, ProbeEvidence } from '../reporting/status-details.js';
 import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
 import type { PortReportEntry } from '../wire/port-report.js';

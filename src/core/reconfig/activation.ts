@@ -6,12 +6,12 @@
  * Safety does not depend on this file: a node that activates a configuration in a way that its cluster state does not
  * show has no lease (rule F3).
  */
-import { isDeepEqual } from '../equality.js';
+import { isDeepEqual } from '../base/equality.js';
 import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
 import { setRecurringPart, sendToPeer } from '../health/monitor.js';
 import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../input.js';
-import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../reporting/journal.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/member.js';
 import { isBoundToQuorum } from '../membership/voters/quorum-switch.js';
@@ -21,7 +21,7 @@ import {
   type ConfigChangeImpact,
   type Revision,
   type RunningConfig,
-} from '../revision.js';
+} from '../configured/revision.js';
 import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
 import type { NodeEnvironment } from '../environment.js';
 import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';

@@ -12,13 +12,13 @@
 import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
 import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import { decodeRevisionReport } from '../wire/revision-report.js';
-import { retainEntries } from '../removed-names.js';
+import { retainEntries } from '../configured/removed-names.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/member.js';
 import { isSwitchingToQuorum } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
-import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../revision.js';
+import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../configured/revision.js';
 import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';

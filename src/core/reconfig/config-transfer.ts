@@ -6,10 +6,10 @@
  *                         └─▶ missing ──want──▶ another node ──chunks──▶ read-file, with the payload ──▶ read
  */
 import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
-import { retainEntries } from '../removed-names.js';
+import { retainEntries } from '../configured/removed-names.js';
 import { sendToPeer } from '../health/monitor.js';
 import type { Input, Ms } from '../input.js';
-import type { ConfigReadResult, ConfigTextId } from '../revision.js';
+import type { ConfigReadResult, ConfigTextId } from '../configured/revision.js';
 import { resendIntervalMs, sendTransferMessage, type ReconfigContext, type CachedConfigText } from './state.js';
 
 const CHUNKS_PER_REQUEST = 8;

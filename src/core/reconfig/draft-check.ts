@@ -2,9 +2,9 @@
  * Rule F9: has the reachable nodes check a draft against their hosts and its arbiter, as `baton apply` does. The check
  * is repeated only when a daemon has started, so that a rejected file cannot become active at an arbitrary later time.
  */
-import { clearAlarm, raiseAlarm } from '../journal.js';
+import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import { peerInfo } from '../health/monitor.js';
-import type { Draft } from '../revision.js';
+import type { Draft } from '../configured/revision.js';
 import { isNodeReachable, type ReconfigContext } from './state.js';
 import { advanceValidation, beginValidation, listValidationProblems } from './validation.js';
 

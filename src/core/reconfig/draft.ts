@@ -5,7 +5,7 @@
  * Safety does not depend on this file, because a daemon that starts with another configuration has no lease (rule F3).
  */
 import { peerInfo, setRecurringPart } from '../health/monitor.js';
-import { compareRevisions, withoutDraft } from '../revision.js';
+import { compareRevisions, withoutDraft } from '../configured/revision.js';
 import { encodeDraftReport, reportsDraft } from '../wire/draft-report.js';
 import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import { advanceDraftCheck, forgetDraftCheck } from './draft-check.js';

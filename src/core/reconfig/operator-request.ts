@@ -6,7 +6,7 @@
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
 import type { Ms } from '../input.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
-import { revisionNumber, runsRevision, type ClusterConfigValidation } from '../revision.js';
+import { revisionNumber, runsRevision, type ClusterConfigValidation } from '../configured/revision.js';
 import { recordCommittedRevision } from './activation.js';
 import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
 import {

@@ -2,7 +2,7 @@
  * Follows planned moves during the probation period. A package does not run for a moment while it moves, which says nothing about the
  * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
  */
-import { causeTraits } from '../placement-causes.js';
+import { causeTraits } from '../reporting/placement-causes.js';
 import type { Ms } from '../input.js';
 import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/replication/reasons.js';

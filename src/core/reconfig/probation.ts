@@ -7,7 +7,7 @@
  *                      └─not healthy within 10 s──▶ rolled back
  */
 import type { Ms } from '../input.js';
-import { logEvent, raiseAlarm } from '../journal.js';
+import { logEvent, raiseAlarm } from '../reporting/journal.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';
 import {
   compareVersions,
@@ -21,7 +21,7 @@ import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/elect
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
 import { withPackageOverride } from '../placement/candidates/eligibility.js';
 import { isDisabledByFailure } from '../placement/policies/failed-programs.js';
-import { compareRevisions, runsRevision } from '../revision.js';
+import { compareRevisions, runsRevision } from '../configured/revision.js';
 import type { NodeEnvironment } from '../environment.js';
 import { recordCommittedRevision } from './activation.js';
 import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';

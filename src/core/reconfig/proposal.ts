@@ -13,7 +13,7 @@ import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/voters/quorum.js';
 import { isSwitchingToQuorum, withQuorumSwitch } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
-import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../revision.js';
+import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../configured/revision.js';
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
 import { relayedMoves } from '../membership/moves/relayed-move.js';
 import { loadConfigText } from './config-transfer.js';

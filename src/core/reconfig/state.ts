@@ -9,7 +9,13 @@ import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
 import { otherNodeNames } from '../membership/state.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
-import type { ConfigReadResult, NodeConfigValidation, Revision, RunningConfig, ConfigTextId } from '../revision.js';
+import type {
+  ConfigReadResult,
+  NodeConfigValidation,
+  Revision,
+  RunningConfig,
+  ConfigTextId,
+} from '../configured/revision.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { TakeoverState } from '../takeover/takeover.js';
 import type { NodeEnvironment } from '../environment.js';

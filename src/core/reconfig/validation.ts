@@ -10,7 +10,7 @@ import {
   type ClusterConfigValidation,
   type NodeConfigValidation,
   type ConfigTextId,
-} from '../revision.js';
+} from '../configured/revision.js';
 import {
   nextRequestToken,
   isNodeReachable,

@@ -2,11 +2,11 @@
  * Provides the takeover stage's functions for logging events, recording decisions and raising alarms. The events of
  * its alarms have the alarm's key in their evidence.
  */
-import { clearAlarm, raiseAlarm } from '../journal.js';
+import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import type { TakeoverContext } from './context.js';
-import type { AlarmFacts } from '../alarm.js';
+import type { AlarmFacts } from '../reporting/alarm.js';
 
-export { logEvent, recordDecision } from '../journal.js';
+export { logEvent, recordDecision } from '../reporting/journal.js';
 
 export function raiseTakeoverAlarm<Code extends keyof AlarmFacts>(
   context: TakeoverContext,

@@ -6,11 +6,11 @@
  */
 import type { Action, KernelNetworkChange } from '../action.js';
 import type { Cluster, NodeNet } from '../../config/cluster.js';
-import { isDeepEqual } from '../equality.js';
-import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
+import { isDeepEqual } from '../base/equality.js';
+import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
 import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
-import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
+import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import { addressesBlockedByConfigChange } from '../membership/leases/lease-config.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';

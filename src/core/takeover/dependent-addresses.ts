@@ -4,7 +4,7 @@
  * service address first, the host's own address is its secondary. Removing an address, or letting it expire, must not
  * cost the host its own addresses and routes.
  */
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import { samePrefix } from '../wire/ip.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Address, type NicObservation, type Route } from '../input.js';
 import type { TakeoverContext } from './context.js';

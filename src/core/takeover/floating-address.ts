@@ -1,5 +1,5 @@
 /** A configured floating address. Every node knows all of them, whichever node holds them. */
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
 import { samePrefix } from '../wire/ip.js';
 import type { Address } from '../input.js';

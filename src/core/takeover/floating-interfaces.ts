@@ -2,7 +2,7 @@
  * Lists all interfaces that may hold floating addresses on this node: its NICs, and the macvlans on them for addresses
  * with their own MAC. The list depends only on the configuration.
  */
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { macvlanName } from '../wire/macvlan.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';

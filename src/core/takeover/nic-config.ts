@@ -5,9 +5,9 @@
  *
  *   observation of a NIC ──read──▶ configuration in terms of the primary ──translate──▶ what another NIC should have
  */
-import { isDeepEqual } from '../equality.js';
-import { isMovableAddress } from '../movable-address.js';
-import { isHostRouteOfVirtualIp } from '../routed.js';
+import { isDeepEqual } from '../base/equality.js';
+import { isMovableAddress } from '../io/movable-address.js';
+import { isHostRouteOfVirtualIp } from '../configured/routed.js';
 import { samePrefix } from '../wire/ip.js';
 import type { Address, Ms, Neighbour, NicObservation, Route } from '../input.js';
 import { isFromRouterAdvertisement, isCopiedRaRoute, readAdvertisedRoutes } from './advertised-routes.js';

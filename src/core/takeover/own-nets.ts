@@ -2,7 +2,7 @@
  * Looks up this node's configured networks and NICs. It also determines the local NIC on which a network's floating
  * addresses belong.
  */
-import { memoizeByObject } from '../computed-once.js';
+import { memoizeByObject } from '../base/computed-once.js';
 import type { ClusterNode, Net, NodeNet } from '../../config/cluster.js';
 import type { Input, NicObservation } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';

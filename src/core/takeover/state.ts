@@ -2,8 +2,8 @@
  * Defines the complete state of the takeover stage, as plain data. Each module declares the type of its own part, and
  * they are combined here.
  */
-import type { Hold } from '../avoidance.js';
-import type { TakeoverInputDropReason } from '../cause.js';
+import type { Hold } from '../base/avoidance.js';
+import type { TakeoverInputDropReason } from '../reporting/cause.js';
 import type { KernelNetworkChange } from '../action.js';
 import type { Ms } from '../input.js';
 import { packagesWithPrograms } from '../placement/programs.js';

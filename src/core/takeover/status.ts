@@ -2,7 +2,7 @@
  * Builds the takeover stage's part of the node status: each network's active NIC, the addresses on each NIC, and the
  * state of the gate.
  */
-import { heldNic, type Avoidance } from '../avoidance.js';
+import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';

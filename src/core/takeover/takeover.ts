@@ -33,7 +33,7 @@ import { netsAffectedByInput } from './own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
 import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';
-import { findPackage } from '../lookup.js';
+import { findPackage } from '../base/lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
 import type { ReachabilityState } from '../reachability/state.js';
 import { announceUnreachablePackages } from './announce/refresh.js';

@@ -2,7 +2,7 @@
  * Encodes an operator request that is forwarded to the coordinator, and its response, as JSON (heartbeat parts
  * `request` and `outcome`).
  */
-import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../request-fields.js';
+import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../io/request-fields.js';
 import { AUTHOR_MAX_LENGTH, type OperatorAnswer, type ClusterRequest } from '../request.js';
 import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
 

@@ -2,7 +2,7 @@
  * Encodes the speed and switch port of one of the sender's NICs, as a JSON heartbeat part. Later versions may add
  * fields. Versions that do not know the part ignore it.
  */
-import type { LinkDetails, SwitchPort } from '../link-status.js';
+import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import type { HeartbeatPart } from './part.js';
 import { sanitizeUntrustedText } from './untrusted-text.js';

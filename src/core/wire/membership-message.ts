@@ -21,7 +21,7 @@
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
-import { isListed } from '../lookup.js';
+import { isListed } from '../base/lookup.js';
 
 /** The version of a cluster state as it is sent. Versions are ordered by term, then by revision. */
 export interface WireStateVersion {

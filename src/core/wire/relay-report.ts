@@ -2,8 +2,8 @@
  * Encodes the reports with which the two nodes of a relayed move sequence it (heartbeat part `relay`). A report states
  * how far the sender has come, and is repeated, so a lost or reordered one does no harm. The content is JSON.
  */
-import type { DrainOutcome } from '../relay.js';
-import type { Ms } from '../time.js';
+import type { DrainOutcome } from '../io/relay.js';
+import type { Ms } from '../base/time.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 

@@ -6,7 +6,7 @@
  *
  * Any message may be lost or duplicated, so the requester retries until it has an answer.
  */
-import type { NodeConfigValidation, ConfigTextId } from '../revision.js';
+import type { NodeConfigValidation, ConfigTextId } from '../configured/revision.js';
 import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
 import { hexAt, putHex } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';

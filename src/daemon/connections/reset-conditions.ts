@@ -4,7 +4,7 @@
  */
 import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
 import type { Cluster } from '../../config/cluster.js';
-import { memoizeByObject } from '../../core/computed-once.js';
+import { memoizeByObject } from '../../core/base/computed-once.js';
 import { compareVersions, type Placement } from '../../core/membership/replication/cluster-state.js';
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';

@@ -11,7 +11,7 @@ import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '
 import type { LinkHistory, LinkHistoryQuery } from '../../client/link-history.js';
 import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';
 import type { MoveListenerInput } from '../../core/input.js';
-import { isClusterRequest } from '../../core/request-fields.js';
+import { isClusterRequest } from '../../core/io/request-fields.js';
 import { AUTHOR_MAX_LENGTH, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
 import { closeWithError, ControlConnection } from './control-connection.js';
 import { PackageMoveWarningDispatcher } from './move-warnings.js';

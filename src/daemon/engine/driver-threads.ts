@@ -11,7 +11,7 @@ import type { NetlinkWorkerConfig, NetlinkWorkerPort } from '../../../drivers/li
 import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial-port.js';
 import { WorkerPort } from '../../../drivers/linux/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import {
   floatingAddresses,
   floatingAddressesOfPackage,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
 import type { Ms } from '../../core/input.js';
-import type { PathTableStatus } from '../../core/link-status.js';
+import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import { Period, periodEnd } from './periods.js';
 import { queryHistory } from './query.js';
 import { decodeRecord, encodeRecord, timeOfRecord } from './record.js';

@@ -1,7 +1,7 @@
 /** Decides the syslog priority of an event, so that `journalctl -p warning` shows faults and `-p err` shows outages. */
 import { hasTrait } from '../../core/event-catalog.js';
 import { isCriticalAlarmCode } from '../../render/alarm/catalog.js';
-import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
+import { IN_PLACE_REPAIR_CAUSES } from '../../core/reporting/cause.js';
 import type { JournalEntry } from '../../core/status.js';
 
 /** The syslog severity numbers from RFC 5424, section 6.2.1. */

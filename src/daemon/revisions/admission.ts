@@ -6,7 +6,7 @@ import type { Cluster } from '../../config/cluster.js';
 import { parseCluster } from '../../config/parse.js';
 import { describeSettings, newPrivilegedSettings } from '../../config/privileged-settings.js';
 import { ClusterFileError } from '../../config/problem.js';
-import { withLocalClusterKeySetting } from '../../core/revision-record.js';
+import { withLocalClusterKeySetting } from '../../core/configured/revision-record.js';
 import {
   checkConfigFilePermissions,
   checkScriptPermissions,

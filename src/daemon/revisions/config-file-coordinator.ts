@@ -12,7 +12,7 @@ import {
   withLocalClusterKeySetting,
   withRunningConfig,
   type RevisionRecord,
-} from '../../core/revision-record.js';
+} from '../../core/configured/revision-record.js';
 import { RevisionStore } from './revision-store.js';
 import type { ConfigFileAction } from '../../core/action.js';
 import type { DiskConfigStatus } from '../../client/document.js';
@@ -20,7 +20,7 @@ import { replaceFile } from '../../config/replace-file.js';
 import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
 import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
 import type { Input } from '../../core/input.js';
-import type { ConfigReadResult, Revision, RunningConfig, ConfigTextId } from '../../core/revision.js';
+import type { ConfigReadResult, Revision, RunningConfig, ConfigTextId } from '../../core/configured/revision.js';
 import { cacheParsedConfig } from '../startup/config-cache.js';
 import type { PreflightResult } from '../startup/startup-config.js';
 import { runConfigReaderProcess, type ConfigCheckResult, type ParsedConfigFile } from '../startup/reader.js';

@@ -5,8 +5,8 @@
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';
-import type { ConfigTextId } from '../../core/revision.js';
-import { configTextId, type RevisionRecord } from '../../core/revision-record.js';
+import type { ConfigTextId } from '../../core/configured/revision.js';
+import { configTextId, type RevisionRecord } from '../../core/configured/revision-record.js';
 import { readRegularFile, readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 const RECORD = 'record.json';

@@ -6,7 +6,7 @@ import { computeConfigChange, whyChangeIsRefused } from '../../config/change.js'
 import type { Cluster } from '../../config/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
-import type { NodeConfigValidation } from '../../core/revision.js';
+import type { NodeConfigValidation } from '../../core/configured/revision.js';
 import { checkHost } from '../../host/host-check.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import type { ConfigCheckResult, ConfigCheckRequest } from './reader.js';

@@ -11,7 +11,7 @@ import {
   configTextId,
   type RevisionRecord,
   selectStartupConfig,
-} from '../../core/revision-record.js';
+} from '../../core/configured/revision-record.js';
 import { SOCKET_NAME } from '../../client/protocol.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { KeyError, readClusterKeys } from '../../config/key.js';

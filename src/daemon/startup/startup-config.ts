@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { describeDraft, isChangedAlone, ownAddresses } from '../../config/draft.js';
-import { configTextId } from '../../core/revision-record.js';
-import { restartProblems, type Draft } from '../../core/revision.js';
+import { configTextId } from '../../core/configured/revision-record.js';
+import { restartProblems, type Draft } from '../../core/configured/revision.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { StartupError } from '../../host/startup-error.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';

@@ -3,7 +3,7 @@
  * as the configured ones.
  */
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { samePrefix } from '../../core/wire/ip.js';
 import {
   floatingAddressesOfPackage,

@@ -7,7 +7,7 @@ import { findCli } from '../../../drivers/provider/provider-cli.js';
 import { resolveShippedCommand, SHIPPED_COMMANDS } from '../../../drivers/provider/shipped.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { ProviderAddress } from '../../config/model/provider-address.js';
-import { parseProviderAnswer, providerCommandOptions } from '../../core/provider-command.js';
+import { parseProviderAnswer, providerCommandOptions } from '../../core/io/provider-command.js';
 import type { ProgramFinding } from './program-finding.js';
 import { ENGLISH } from '../../render/wording/english.js';
 

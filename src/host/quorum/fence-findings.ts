@@ -10,7 +10,7 @@ import {
   fenceAgentEffectOnAddresses,
   effectiveFenceAction,
 } from '../../core/membership/fencing/fence-agent.js';
-import { isSecret } from '../../core/secret.js';
+import { isSecret } from '../../core/configured/secret.js';
 
 export interface FenceFinding {
   agent: string;

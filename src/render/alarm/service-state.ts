@@ -1,10 +1,10 @@
 /** Reads each package's record of availability from the status of one node, and maps it to the verdict that people see. */
-import { memoizeByObject } from '../../core/computed-once.js';
-import type { AlarmName } from '../../core/cause.js';
+import { memoizeByObject } from '../../core/base/computed-once.js';
+import type { AlarmName } from '../../core/reporting/cause.js';
 import { isNodeOnline } from './heard.js';
 import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
-import type { Doubt } from '../../core/status-details.js';
-import type { Reason } from '../../core/reason.js';
+import type { Doubt } from '../../core/reporting/status-details.js';
+import type { Reason } from '../../core/reporting/reason.js';
 import { describeReason } from '../wording/reasons.js';
 import {
   assessAvailability,
@@ -13,7 +13,7 @@ import {
   type AvailabilityRecord,
   type PackageNotUpReason,
   type ServiceFault,
-} from '../../core/availability.js';
+} from '../../core/reporting/availability.js';
 import { formatPackageLabel } from '../../core/placement/reporting/wording.js';
 import { describeServiceFault } from '../wording/service-fault.js';
 

@@ -3,7 +3,7 @@ import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
-import type { Attachment } from '../../core/link-status.js';
+import type { Attachment } from '../../core/reporting/link-status.js';
 import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
 import { faultObservation, formatAttachment, placesToCheck } from '../text/fault-text.js';

@@ -2,7 +2,7 @@
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
 import { namesSwitchOrTrunk, silentNodesOf } from '../../core/health/quality/dead-parts.js';
 import { crosses, nodeOf } from '../../core/health/quality/suspects.js';
-import type { LinkFaultStatus } from '../../core/link-status.js';
+import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { servicesSummary, serviceStates } from '../alarm/service-state.js';
 import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';

@@ -3,7 +3,7 @@ import { fixByRequests } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import { isPackagePossiblyDown, type ServiceState } from '../alarm/service-state.js';
 import { describeReason, isReasonAbout } from '../wording/reasons.js';
-import type { Reason } from '../../core/reason.js';
+import type { Reason } from '../../core/reporting/reason.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { createFact } from './fact.js';
 import type { Advice, Finding, Topic } from './finding.js';

@@ -1,6 +1,6 @@
 /** Explains the cause codes of events and decisions. Each explanation is a clause that can follow "because". */
-import type { Cause } from '../../core/cause.js';
-import type { PlacementCause } from '../../core/placement-causes.js';
+import type { Cause } from '../../core/reporting/cause.js';
+import type { PlacementCause } from '../../core/reporting/placement-causes.js';
 import { lookUpCode } from './states.js';
 
 const PLACEMENT: Readonly<Record<PlacementCause, string>> = {

@@ -1,7 +1,7 @@
 /** Renders an entry of the event log as one sentence, for `baton events` and for the daemon's text log. */
-import { IN_PLACE_REPAIR_CAUSES } from '../../core/cause.js';
+import { IN_PLACE_REPAIR_CAUSES } from '../../core/reporting/cause.js';
 import type { JournalEvent } from '../../core/event-catalog.js';
-import type { LinkFaultStatus } from '../../core/link-status.js';
+import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { REACHABILITY_PHRASES } from '../wording/status-details.js';
 import type { JournalEntry } from '../../core/status.js';
 import { faultObservation, locationText } from '../text/fault-text.js';

@@ -1,5 +1,5 @@
 /** Formats what baton avoids for `baton why`. */
-import type { Avoidance } from '../../core/avoidance.js';
+import type { Avoidance } from '../../core/base/avoidance.js';
 import type { NodeStatus } from '../../core/status.js';
 import { describeAvoidance } from '../wording/avoidances.js';
 import { formatTimeSpan } from './words.js';

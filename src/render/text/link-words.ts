@@ -1,6 +1,6 @@
 /** Formats the measurements and details of links, for both the terminal and the web console. */
 import type { Ms } from '../../core/input.js';
-import type { LinkDetails, SwitchPort } from '../../core/link-status.js';
+import type { LinkDetails, SwitchPort } from '../../core/reporting/link-status.js';
 import { formatCount } from './words.js';
 
 /** Formats a fraction as `0%`, `0.4%`, `5.2%` or `20%`. Any loss is distinguishable from none. */

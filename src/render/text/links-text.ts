@@ -4,7 +4,7 @@ import type { DaemonStatus } from '../../client/document.js';
 import { measuredPaths } from '../measured-paths.js';
 import { nicStateLabel } from '../events/states.js';
 import type { LagPort } from '../../core/input.js';
-import type { LinkDetails, PathQualityStatus } from '../../core/link-status.js';
+import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NicHealth, NicStatus, NodeStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { linksByNic } from './connectivity.js';

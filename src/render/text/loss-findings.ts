@@ -1,5 +1,5 @@
 /** Says in sentences where a network has dead, lossy or slow paths. */
-import type { LinkDetails, LinkQualityStatus } from '../../core/link-status.js';
+import type { LinkDetails, LinkQualityStatus } from '../../core/reporting/link-status.js';
 import { faultSentence } from './fault-text.js';
 import { formatLoss } from './link-words.js';
 import { pluralize } from './words.js';

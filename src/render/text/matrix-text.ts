@@ -1,5 +1,5 @@
 /** Formats a network's connectivity matrix: the loss and round-trip time of each path, the NICs' links, and the faults. */
-import type { PathQualityStatus } from '../../core/link-status.js';
+import type { PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { Colorizer } from './colors.js';
 import { pathLookup, type NetworkConnectivity } from './connectivity.js';
 import { formatLatency, formatLoss, formatPort, formatSpeed } from './link-words.js';

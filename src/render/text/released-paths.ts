@@ -2,7 +2,7 @@
 import { NO_LINK } from '../../core/health/quality/delivery.js';
 import { locateFaults } from '../../core/health/quality/locate.js';
 import { nodeOf } from '../../core/health/quality/suspects.js';
-import type { LinkFaultStatus, PathQualityStatus } from '../../core/link-status.js';
+import type { LinkFaultStatus, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NetStatus, NodeStatus } from '../../core/status.js';
 
 /** Every NIC must have been polling for a whole window. `nics` lists all NICs of the network. */

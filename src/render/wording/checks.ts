@@ -2,9 +2,9 @@
 import type { CheckTarget } from '../../config/cluster.js';
 import type { CheckEndpoint } from '../../config/model/check-endpoint.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
-import { lastOutputLineAsErrorSuffix } from '../../core/journal.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import { OCF_EXIT_CODE_TEXTS } from '../../core/placement/ocf.js';
-import { redactUrlQuery } from '../../core/secret.js';
+import { redactUrlQuery } from '../../core/configured/secret.js';
 
 /** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
 export function describeCheck(check: CheckTarget): string {

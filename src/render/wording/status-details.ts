@@ -9,7 +9,7 @@ import type {
   QuorumWait,
   ReachabilityEvidence,
   StandbyFault,
-} from '../../core/status-details.js';
+} from '../../core/reporting/status-details.js';
 import type { AlarmWords } from '../../core/status.js';
 import { advised } from '../alarm/entry.js';
 import { portLabel } from '../text/port-text.js';

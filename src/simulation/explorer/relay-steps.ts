@@ -1,6 +1,6 @@
 /** Recognizes the steps of a relayed move in the daemons' actions, so that a fault can be injected at any of them. */
 import type { Action } from '../../core/action.js';
-import type { GateRelay } from '../../core/relay.js';
+import type { GateRelay } from '../../core/io/relay.js';
 
 /**
  * A step of the gate's rules, a request about a drain's connections, or the end of a step on either node: `armed-over`

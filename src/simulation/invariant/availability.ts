@@ -6,7 +6,7 @@ import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../
 import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
-import { pingTargetsOf } from '../../core/routed.js';
+import { pingTargetsOf } from '../../core/configured/routed.js';
 import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';

@@ -1,5 +1,5 @@
 import type { SimulatedRouter } from '../../../drivers/simulator/router.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';

@@ -10,7 +10,7 @@ import type { TriedPort } from '../../../drivers/simulator/port-client.js';
 import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/service-ports.js';
 import { isLinkLocal } from '../../../drivers/simulator/prefix.js';
 import type { Package } from '../../config/cluster.js';
-import { memoizeByObject } from '../../core/computed-once.js';
+import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { Ms } from '../../core/input.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
 import { actualServiceState } from './checked-service.js';

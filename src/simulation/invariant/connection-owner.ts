@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Packet, PacketTrace, TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
-import { RELAY_LINGER_MS } from '../../core/relay.js';
+import { RELAY_LINGER_MS } from '../../core/io/relay.js';
 import { findFloatingAddress } from '../../core/takeover/floating-address.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 

@@ -5,7 +5,7 @@
  */
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
-import { PROVIDER_RUN_PREFIX } from '../../core/provider-command.js';
+import { PROVIDER_RUN_PREFIX } from '../../core/io/provider-command.js';
 import type { ClusterViewForInvariants } from './invariant.js';
 
 /** Matches the heuristics agents, whose success only means that other hosts respond and which fence no node. */

@@ -1,5 +1,5 @@
 import type { Action } from '../../core/action.js';
-import { isDeepEqual } from '../../core/equality.js';
+import { isDeepEqual } from '../../core/base/equality.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { floatingAddresses, findFloatingAddress } from '../../core/takeover/floating-address.js';

@@ -15,7 +15,7 @@ import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Address, Input, Ms, Route } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import type { GateRelay } from '../../core/relay.js';
+import type { GateRelay } from '../../core/io/relay.js';
 import type { JournalEntry } from '../../core/status.js';
 
 /** The rule number of an invariant, such as `S1`. */

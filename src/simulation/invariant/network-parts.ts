@@ -1,6 +1,6 @@
 /** Compares the place that baton names for a fault with the real wiring, which must be a tree of switches. */
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
-import type { FaultPlace, LinkFaultStatus } from '../../core/link-status.js';
+import type { FaultPlace, LinkFaultStatus } from '../../core/reporting/link-status.js';
 
 type Topology = Scenario['topology'];
 

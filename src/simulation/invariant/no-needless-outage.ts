@@ -13,7 +13,7 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
 import { NodeOrders } from './node-orders.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 import { RoleDelays } from './role-delays.js';
-import { hasVotingArbiter } from '../../core/arbiter-location.js';
+import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;

@@ -1,5 +1,5 @@
 /** Tracks which nodes hear each other, from the heartbeats that the simulated network delivers. */
-import { nodeWithAddress } from '../../core/arbiter-location.js';
+import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { ClusterViewForInvariants } from './invariant.js';
 

@@ -4,7 +4,7 @@ import type { Package } from '../../config/cluster.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { pingTargetsOf } from '../../core/routed.js';
+import { pingTargetsOf } from '../../core/configured/routed.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';

@@ -2,7 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { ProviderRequest } from '../../../drivers/simulator/provider.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { RATE_LIMITED_EXIT_CODE } from '../../core/provider-command.js';
+import { RATE_LIMITED_EXIT_CODE } from '../../core/io/provider-command.js';
 import { providerTargets } from '../../core/takeover/provider/state.js';
 import { MAX_CLOCK_RATE_ERROR } from '../../core/wire/clock.js';
 import type { Action } from '../../core/action.js';

@@ -1,5 +1,5 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { causeTraits } from '../../core/placement-causes.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /**

@@ -1,6 +1,6 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { arbiterHosts } from '../../core/arbiter-location.js';
+import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input } from '../../core/input.js';

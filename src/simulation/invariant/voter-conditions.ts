@@ -3,7 +3,7 @@ import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../driv
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterViewForInvariants } from './invariant.js';
-import { hasVotingArbiter } from '../../core/arbiter-location.js';
+import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 
 /** The name of the arbiter among the voters, as in the scenario language. */
 export const ARBITER = 'arbiter';

@@ -4,7 +4,7 @@
  * compared only by the decisions and the data that both sides have.
  */
 import type { Action } from '../../core/action.js';
-import type { RecordedInput } from '../../core/recording.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import type { Ms } from '../../core/input.js';
 import { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';

@@ -1,10 +1,10 @@
 /** Exposes a cluster's recordings to the invariants as facts: what its nodes observed, on a common clock. */
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
-import type { RecordedInput } from '../../core/recording.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import type { Ms } from '../../core/input.js';
-import type { GateRelay } from '../../core/relay.js';
+import type { GateRelay } from '../../core/io/relay.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { allInvariants, type InvariantOptions } from '../invariant/all.js';

@@ -4,7 +4,7 @@
  */
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Input, Ms, NicObservation, Route } from '../../core/input.js';
-import type { GateRelay } from '../../core/relay.js';
+import type { GateRelay } from '../../core/io/relay.js';
 import type { GateState } from '../../core/takeover/floating/state.js';
 import type { ActualHostState, ActualNicState } from '../invariant/invariant.js';
 

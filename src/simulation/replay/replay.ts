@@ -11,7 +11,7 @@
  *                                                 └─▶ players, while they agree ─▶ recorded facts ─▶ invariants
  */
 import type { OwnershipInterval } from '../../../drivers/lab.js';
-import type { RecordedInput } from '../../core/recording.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { OperatorRequest } from '../../core/request.js';

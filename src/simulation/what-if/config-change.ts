@@ -1,5 +1,5 @@
 /** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
-import { arbiterHosts } from '../../core/arbiter-location.js';
+import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';

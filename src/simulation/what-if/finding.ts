@@ -1,7 +1,7 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
 import type { Cluster } from '../../config/cluster.js';
 import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
-import { isRoutedNet, pingTargetsOf } from '../../core/routed.js';
+import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
 import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
 import type { WhatIfClusterInput } from './situation.js';

@@ -4,7 +4,12 @@
  */
 import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { arbiterHosts, hasVotingArbiter, nodeWithAddress, nodesHostingArbiter } from '../../core/arbiter-location.js';
+import {
+  arbiterHosts,
+  hasVotingArbiter,
+  nodeWithAddress,
+  nodesHostingArbiter,
+} from '../../core/configured/arbiter-location.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';

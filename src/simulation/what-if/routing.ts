@@ -6,8 +6,8 @@ import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { providerSchema, routerSchema } from '../../../drivers/scenario/scenario.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { clientNetsByPackage } from '../../core/client-nets.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { clientNetsByPackage } from '../../core/configured/client-nets.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
 

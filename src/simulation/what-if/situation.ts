@@ -6,7 +6,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { describeCheck } from '../../render/wording/checks.js';
-import { findSharedSwitches, type SharedSwitch } from '../../core/shared-switch.js';
+import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shared-switch.js';
 import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import { inferWiring, type InferredWiring } from './wiring.js';

@@ -1,5 +1,5 @@
 /** Validates the faults that a user enters against the names in the cluster, and translates them to faults in the lab. */
-import { nodesHostingArbiter } from '../../core/arbiter-location.js';
+import { nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { Ms } from '../../core/input.js';
 import {

@@ -14,7 +14,7 @@
  * network, the NICs without a `switches:` entry need not share any switch, so their bridge stands for the routers.
  */
 import type { Cluster } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/routed.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import type { NodeStatus } from '../../core/status.js';
 
 /** An entry of the connectivity matrix, such as that frames from `alpha/eth0` were received by `beta/eth0`. */

@@ -1,6 +1,6 @@
 /** The faults of the `link-quality` benchmark, and what baton must do about each one. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LinkFaultStatus } from '../../../src/core/link-status.js';
+import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
 import type { QualitySite, SiteLayout } from './site.js';
 
 export interface QualityCase extends SiteLayout {

@@ -1,6 +1,6 @@
 /** Runs one case of the `link-quality` benchmark once, with baton or with keepalived. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LinkFaultStatus } from '../../../src/core/link-status.js';
+import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
 import { withKeepalived } from '../keepalived.js';
 import { VIRTUAL_IP } from '../outage-site.js';
 import { waitForLabCondition } from '../outage.js';

@@ -8,7 +8,7 @@ import { liveView } from '../../../src/companion/console/view/live.js';
 import { pathChart } from '../../../src/companion/console/view/path-chart.js';
 import { pathsView } from '../../../src/companion/console/view/paths.js';
 import { topologyView } from '../../../src/companion/console/view/topology.js';
-import type { LinkFaultStatus, LinkQualityStatus, PathQualityStatus } from '../../../src/core/link-status.js';
+import type { LinkFaultStatus, LinkQualityStatus, PathQualityStatus } from '../../../src/core/reporting/link-status.js';
 import { connectivityByNetwork } from '../../../src/render/text/connectivity.js';
 import { cleanPaths, daemonWithQuality, LOSSY } from '../../render/text/lossy-status.js';
 import { consoleScenario, GATEWAY, MONITOR_HOSTS, monitorScenario, numberedPackageConfig } from './network.js';

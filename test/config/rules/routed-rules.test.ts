@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
-import { pingTargetsOf } from '../../../src/core/routed.js';
+import { pingTargetsOf } from '../../../src/core/configured/routed.js';
 import {
   configErrorsWith,
   configWarningsWith,

@@ -16,7 +16,7 @@ import { verdictLabel as describeVerdict } from '../../../src/core/health/interf
 import type { Input, NicObservation } from '../../../src/core/input.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import type { Fault } from './faults.js';
-import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 

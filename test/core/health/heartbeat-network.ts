@@ -10,7 +10,7 @@ import * as health from '../../../src/core/health/monitor.js';
 import type { Input, NicObservation } from '../../../src/core/input.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import type { Cipher } from '../../../src/core/wire/crypto.js';
-import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { AcceptedHeartbeat, NodeEnvironment } from '../../../src/core/environment.js';
 import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
 import { createCipher } from '../../../drivers/cipher.js';

@@ -4,7 +4,7 @@ import { describeSwitchPort, nicLoad } from '../../../src/core/health/quality/li
 import * as health from '../../../src/core/health/monitor.js';
 import { qualityOf } from '../../../src/core/health/quality/access.js';
 import type { HealthContext } from '../../../src/core/health/state.js';
-import type { DeviceReading } from '../../../src/core/link-reading.js';
+import type { DeviceReading } from '../../../src/core/io/link-reading.js';
 import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
 
 const neighbor = { switch: 'sw-a', port: 'Gi1/0/7', chassisId: '02:00:00:00:00:aa' };

@@ -28,7 +28,7 @@ import {
 } from '../../../src/core/membership/replication/cluster-state.js';
 import { isQuorum } from '../../../src/core/membership/voters/quorum.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
-import { nextRandom } from '../../../src/core/random.js';
+import { nextRandom } from '../../../src/core/base/random.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { CLUSTER_DEFAULTS, PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { claimNewestClusterState, plantedBugs } from './planted-bugs.js';

@@ -18,7 +18,7 @@ import type { ClusterState, StateVersion, Voter } from '../../../src/core/member
 import * as member from '../../../src/core/membership/member.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
 import type { JournalEntry } from '../../../src/core/status.js';
-import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
 import type { FakeHealth } from './fake-health.js';
 import { makeArenaCluster, type ClusterMode } from './arena.js';

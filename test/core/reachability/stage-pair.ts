@@ -2,10 +2,10 @@
 import { parseCluster } from '../../../src/config/parse.js';
 import type { Action } from '../../../src/core/action.js';
 import type { Input, Ms } from '../../../src/core/input.js';
-import type { PortReading } from '../../../src/core/probe-io.js';
+import type { PortReading } from '../../../src/core/io/probe-io.js';
 import * as stage from '../../../src/core/reachability/reachability.js';
 import type { PackageReachability, ReachabilityContext } from '../../../src/core/reachability/state.js';
-import type { PortStatus } from '../../../src/core/status-details.js';
+import type { PortStatus } from '../../../src/core/reporting/status-details.js';
 import { decodeCapabilities, encodeCapabilities } from '../../../src/core/wire/capabilities.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 

@@ -14,7 +14,7 @@ import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.
 import { initializePackageJobs } from '../../../src/core/takeover/floating/job.js';
 import { initialTakeoverState, type TakeoverState } from '../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../src/core/takeover/step.js';
-import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { KernelError, ModelKernel } from './model-kernel.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';

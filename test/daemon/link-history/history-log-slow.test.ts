@@ -10,7 +10,7 @@ import {
   type LinkHistoryPoint,
   type LinkHistoryQuery,
 } from '../../../src/client/link-history.js';
-import type { PathQualityStatus, PathTableStatus } from '../../../src/core/link-status.js';
+import type { PathQualityStatus, PathTableStatus } from '../../../src/core/reporting/link-status.js';
 import { HISTORY_FOLDER, LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
 import { ANSWER_POINTS_MAX } from '../../../src/daemon/link-history/query.js';
 import { encodeRecord } from '../../../src/daemon/link-history/record.js';

@@ -13,7 +13,7 @@ import { asRoot, isKernelBefore, Namespace } from './inside.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
 import { NamespaceProcess } from './process.js';
 import { repetitions } from '../../repetitions.js';
-import { nextRandom } from '../../../src/core/random.js';
+import { nextRandom } from '../../../src/core/base/random.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
 const CHECK = new URL('./inside/gate-check.ts', import.meta.url);

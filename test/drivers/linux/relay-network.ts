@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import type { GateOutcome } from '../../../src/core/input.js';
-import type { ConnectionsCounted, DrainAction, GateRelay } from '../../../src/core/relay.js';
+import type { ConnectionsCounted, DrainAction, GateRelay } from '../../../src/core/io/relay.js';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { Namespace } from './inside.js';
 import { NamespaceProcess } from './process.js';

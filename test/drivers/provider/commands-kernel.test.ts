@@ -4,7 +4,11 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
 import { BackgroundProcess, loadNftRules, runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { resolveShippedCommand } from '../../../drivers/provider/shipped.js';
-import { parseProviderAnswer, type ProviderAnswer, type ProviderCommand } from '../../../src/core/provider-command.js';
+import {
+  parseProviderAnswer,
+  type ProviderAnswer,
+  type ProviderCommand,
+} from '../../../src/core/io/provider-command.js';
 import { asRoot, Namespace } from '../linux/inside.js';
 import { FakeHetznerApi, HETZNER_TOKEN, UNKNOWN_SERVER } from './hetzner-api.js';
 import { findMoto } from './moto.js';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatedClientCounter } from '../../../drivers/simulator/client-counter.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { PortReading } from '../../../src/core/probe-io.js';
+import type { PortReading } from '../../../src/core/io/probe-io.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 
 const VIP = '10.77.0.100';

@@ -1,4 +1,4 @@
-/** Tests that the simulated gate implements the steps of a relayed move as src/core/relay.ts specifies them. */
+/** Tests that the simulated gate implements the steps of a relayed move as src/core/io/relay.ts specifies them. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { addAddress } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
@@ -8,7 +8,7 @@ import { Host } from '../../../drivers/simulator/host.js';
 import { NUD } from '../../../drivers/simulator/neighbours.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import type { GateOutcome, Ms } from '../../../src/core/input.js';
-import type { DrainAction, GateRelay } from '../../../src/core/relay.js';
+import type { DrainAction, GateRelay } from '../../../src/core/io/relay.js';
 
 const VIP = '10.77.0.100';
 const LEASE_MS: Ms = 2000;

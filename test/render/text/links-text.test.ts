@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { LinkFaultStatus, LinkQualityStatus } from '../../../src/core/link-status.js';
+import type { LinkFaultStatus, LinkQualityStatus } from '../../../src/core/reporting/link-status.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render/text/connectivity.js';
 import { formatLoss } from '../../../src/render/text/link-words.js';

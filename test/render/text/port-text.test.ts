@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PortStatus } from '../../../src/core/status-details.js';
+import type { PortStatus } from '../../../src/core/reporting/status-details.js';
 import type { PackageStatus } from '../../../src/core/status.js';
 import { portNotes, portTexts } from '../../../src/render/text/port-text.js';
 

@@ -1,6 +1,6 @@
 /** Checks that the explorer reaches the pacing of clusters with many packages. */
 import { expect, onTestFinished, test } from 'vitest';
-import { batchIntervalMs } from '../../../src/core/batching.js';
+import { batchIntervalMs } from '../../../src/core/base/batching.js';
 import { Node } from '../../../src/core/node.js';
 import { exploreSeed } from '../../../src/simulation/explorer/exploration.js';
 import { strategyForSeed } from '../../../src/simulation/explorer/strategy-registry.js';

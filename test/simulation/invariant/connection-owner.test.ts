@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Packet } from '../../../drivers/simulator/wire.js';
-import type { GateRelay } from '../../../src/core/relay.js';
+import type { GateRelay } from '../../../src/core/io/relay.js';
 import { ConnectionOwnerInvariant } from '../../../src/simulation/invariant/connection-owner.js';
 import { FakeFacts } from './fake-facts.js';
 

@@ -1,7 +1,7 @@
 /** Tests which real parts S26 finds at the place that baton names. */
 import { expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
-import type { FaultPlace } from '../../../src/core/link-status.js';
+import type { FaultPlace } from '../../../src/core/reporting/link-status.js';
 import { blamedParts, partOf } from '../../../src/simulation/invariant/network-parts.js';
 import { ROUTER, TOPOLOGY } from '../../paths/cells.js';
 

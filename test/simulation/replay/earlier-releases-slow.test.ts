@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { noColors } from '../../../src/render/text/colors.js';
 import { replayVerdictText } from '../../../src/cli/output/replay-text.js';
-import type { RecordedInput } from '../../../src/core/recording.js';
+import type { RecordedInput } from '../../../src/core/io/recording.js';
 import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
 import { eventsAgree } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';

@@ -10,7 +10,7 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
-import type { RecordedInput } from '../../../src/core/recording.js';
+import type { RecordedInput } from '../../../src/core/io/recording.js';
 import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';

@@ -12,7 +12,7 @@ import {
   formatRecordingLine,
   type RecordedInput,
   type RecordingStart,
-} from '../../../src/core/recording.js';
+} from '../../../src/core/io/recording.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 import type { ScenarioReport } from '../../../src/simulation/report.js';
 import { loadScenario } from '../../../src/simulation/load.js';

@@ -10,7 +10,7 @@ import type { ClientProbeReport, SplitBrainInterval } from '../../../drivers/lab
 import { NetworkProbeProcess, proberExecutablePath } from '../../../drivers/namespaces/prober.js';
 import { runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { AddressOwnerObserver } from '../../../drivers/namespaces/watcher.js';
-import type { LinkDetails } from '../../../src/core/link-status.js';
+import type { LinkDetails } from '../../../src/core/reporting/link-status.js';
 import {
   ADDRESSES,
   advertiseSwitchPorts,

@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core';
 import { createTwoFilesPatch } from 'diff';
-import { withLocalClusterKeySetting } from '../../../core/revision-record.js';
+import { withLocalClusterKeySetting } from '../../../core/configured/revision-record.js';
 import { redactNotifySecretsInText, textWithoutSecrets } from '../../../config/redaction/redacted-config.js';
 import { readClusterText } from '../../../config/parse.js';
 import { BatonCommand } from '../../command.js';

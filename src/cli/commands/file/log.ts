@@ -1,4 +1,4 @@
-import type { RevisionLogEntry } from '../../../core/revision-record.js';
+import type { RevisionLogEntry } from '../../../core/configured/revision-record.js';
 import { BatonCommand } from '../../command.js';
 import { RevisionHistory } from '../../history.js';
 import { revisionOriginText } from '../../output/config-status-text.js';

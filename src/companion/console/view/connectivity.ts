@@ -1,5 +1,5 @@
 /** Renders each network's table of paths as a matrix, and the faults that batond has located. */
-import type { PathQualityStatus } from '../../../core/link-status.js';
+import type { PathQualityStatus } from '../../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { pathKey } from '../../../render/measured-paths.js';

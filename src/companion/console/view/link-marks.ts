@@ -1,5 +1,5 @@
 /** Turns the faults that batond has located into marks on the parts of a diagram. */
-import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core/link-status.js';
+import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core/reporting/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { faultSentence } from '../../../render/text/fault-text.js';
 import { formatLatency, formatLoss } from '../../../render/text/link-words.js';

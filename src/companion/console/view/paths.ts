@@ -2,7 +2,7 @@
 import type { Control } from '../../../client/control.js';
 import { mergePoints, type LinkHistory, type LinkHistoryPoint } from '../../../client/link-history.js';
 import type { Ms } from '../../../core/input.js';
-import type { PathQualityStatus } from '../../../core/link-status.js';
+import type { PathQualityStatus } from '../../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { measuredPaths, pathKey } from '../../../render/measured-paths.js';

@@ -1,5 +1,5 @@
 /** Converts the running cluster into the topology model that the HTML reports use. */
-import { pingTargetsOf } from '../../../core/routed.js';
+import { pingTargetsOf } from '../../../core/configured/routed.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { MailDestination } from '../../../config/model/notification.js';
 import { urlHostWithoutBrackets, parseServerUrl } from '../../../config/values/server-url.js';
-import { REDACTED_PLACEHOLDER } from '../../../core/secret.js';
+import { REDACTED_PLACEHOLDER } from '../../../core/configured/secret.js';
 import { trustedAuthorities } from './authorities.js';
 import { lookup } from './host-lookup.js';
 import { AccessDeniedError, MessageRejectedError, PartialDeliveryError, UnconfirmedDeliveryError } from './rejected.js';

@@ -3,7 +3,7 @@
  * timeout, so the only reason to wait is that the service may be restarting.
  */
 import type { Cluster, HealthCheck } from '../../../config/cluster.js';
-import { batchIntervalMs } from '../../batching.js';
+import { batchIntervalMs } from '../../base/batching.js';
 import type { Ms } from '../../input.js';
 import type { HealthCheckState } from '../state.js';
 

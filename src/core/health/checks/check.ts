@@ -8,7 +8,7 @@
  * proves that they are healthier.
  */
 import type { HealthCheck, Cluster, Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import {
   decodeCheckReport,
   encodeCheckReport,
@@ -17,7 +17,7 @@ import {
 } from '../../wire/check-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { CheckFailure, Input, Ms } from '../../input.js';
-import { logEvent, recordDecision } from '../../journal.js';
+import { logEvent, recordDecision } from '../../reporting/journal.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { confirmsCrash, retrySoonIfGone } from './check-crash.js';
 import { awaitPeerRecovery, beginRecovery } from './check-recovery.js';
@@ -32,7 +32,7 @@ import {
   type HealthState,
   type HealthContextWithoutActions,
 } from '../state.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 type Checked = Package & { checks: HealthCheck[] };
 type Answered = Extract<Input, { kind: 'check-answered' }>;

@@ -7,7 +7,7 @@
 import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../../wire/clock.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { Ms } from '../../input.js';
-import { clearAlarm, raiseAlarm, recordDecision } from '../../journal.js';
+import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';
 import { NEVER, type HealthContext } from '../state.js';
 

@@ -22,12 +22,12 @@ import { keyForReply, buildAcceptedKeysHeartbeatPart, keyForPeer } from '../sess
 import { takeDueLinkDetailsReports } from '../link-details/reports.js';
 import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from './path.js';
 import { alignPollsWithHeartbeat } from '../poller/poll-schedule.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { sendSerialHeartbeat } from './serial.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import { buildLinkReports } from './link-report.js';
-import { batchIntervalMs } from '../../batching.js';
+import { batchIntervalMs } from '../../base/batching.js';
 import { buildCheckReports } from '../checks/check.js';
 import { buildCheckOnsets } from '../checks/check-onset.js';
 

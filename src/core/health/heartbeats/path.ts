@@ -3,20 +3,20 @@
  * configured address, and one for the serial line between two nodes. A network path uses only the NIC that currently
  * has this node's address, so nothing is sent on it while that NIC has no carrier.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, hasAlarms, raiseAlarm } from '../../journal.js';
+import { clearAlarm, hasAlarms, raiseAlarm } from '../../reporting/journal.js';
 import { bridgedNetName } from '../poller/bridged.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { emptyReplayWindow } from '../sessions/replay.js';
 import { hasSerialLine, SERIAL_NET_NAME } from './serial.js';
 import { receivesPollFrames } from './sign-of-life.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
-import type { PathFailure } from '../../alarm.js';
+import type { PathFailure } from '../../reporting/alarm.js';
 
 /**
  * The number of heartbeat intervals between two test heartbeats on a public network path that is not currently carrying

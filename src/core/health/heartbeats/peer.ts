@@ -8,12 +8,12 @@
  * A suspect peer is queried on every path at four times the normal rate. Silence during this daemon's own stall does
  * not count against any peer.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { ClusterNode, Timing } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { PeerHealth } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { clearClockRateAlarm, initialClockState } from './clock-rate.js';
 import { initialHeartbeatPaths } from './path.js';
 import { configuredNicNames } from '../interfaces/nic-index.js';

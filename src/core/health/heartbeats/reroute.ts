@@ -4,10 +4,10 @@
  * stops receiving, it tells the other and both reroute. Otherwise it would receive only the periodic checks and declare
  * the peer lost.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { PeerState } from './peer-state.js';
 import { arePrivatePathsLossy } from '../quality/caveat.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';

@@ -6,7 +6,7 @@
 import type { Ms } from '../../input.js';
 import type { NodePresence, PollFrame } from '../../wire/poll-content.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState } from './peer-state.js';

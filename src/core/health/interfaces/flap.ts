@@ -3,10 +3,10 @@
  * doubles that time. The first hold lasts at least until `flapWindow` has passed since the NIC's second failure, so
  * that no window contains more than `flapMax` failbacks.
  */
-import { isHeld, nextHold } from '../../avoidance.js';
+import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Net } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { NicState } from './nic-state.js';
 import type { HealthContext } from '../state.js';
 

@@ -2,10 +2,10 @@
  * Logs state changes of the ports of a bond or team. They affect no decision, because the bond is up as long as one
  * port works.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Action } from '../../action.js';
 import type { LagPort, Ms } from '../../input.js';
-import { recordDecision } from '../../journal.js';
+import { recordDecision } from '../../reporting/journal.js';
 import type { HealthState } from '../state.js';
 import type { NicState } from './nic-state.js';
 

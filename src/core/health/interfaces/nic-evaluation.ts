@@ -2,7 +2,7 @@
  * Decides from the collected evidence whether each NIC is up, suspect or down. It evaluates all NICs of a network while
  * they are tested at the fast rate (full polling), and the recovering NICs that are waiting for their up delay.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Net } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';

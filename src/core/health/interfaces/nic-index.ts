@@ -3,7 +3,7 @@
  * index in this list.
  */
 import type { ClusterNode } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 /** Returns a node's NICs without duplicates, which arise when a standby serves several networks. */
 export const configuredNicNames = memoizeByObject((node: ClusterNode): readonly string[] => [

@@ -1,9 +1,9 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
-import type { Hold } from '../../avoidance.js';
+import type { Hold } from '../../base/avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
 import type { LagPort, Ms } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
-import type { StandbyFault } from '../../status-details.js';
+import type { StandbyFault } from '../../reporting/status-details.js';
 import type { TargetQuality } from '../targets/target-state.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */

@@ -2,10 +2,10 @@
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicObservation } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { isDeepEqual } from '../../equality.js';
-import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
-import { isMovableAddress } from '../../movable-address.js';
-import type { StandbyFault } from '../../status-details.js';
+import { isDeepEqual } from '../../base/equality.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
+import { isMovableAddress } from '../../io/movable-address.js';
+import type { StandbyFault } from '../../reporting/status-details.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isLinkLocal } from '../targets/target-frames.js';
 import type { HealthContext } from '../state.js';

@@ -1,9 +1,9 @@
 /** Changes a NIC's health verdict. All changes go through `setNicVerdict`, which writes them to the event log. */
 import type { Ms } from '../../input.js';
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Net } from '../../../config/cluster.js';
 import type { HealthReason, NicHealth } from '../../status.js';
-import { recordDecision } from '../../journal.js';
+import { recordDecision } from '../../reporting/journal.js';
 import { recordNicFailure } from './flap.js';
 import type { NicState, NicHealthVerdict } from './nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';

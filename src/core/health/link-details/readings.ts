@@ -1,10 +1,10 @@
 /** Stores the driver's readings of the local NICs, and derives their load and the details that the status shows. */
-import { isDeepEqual } from '../../equality.js';
-import type { DeviceReading, LinksReadInput } from '../../link-reading.js';
-import type { LinkDetails, SwitchPort } from '../../link-status.js';
-import { isMovableAddress } from '../../movable-address.js';
-import { retainEntries } from '../../removed-names.js';
-import type { Ms } from '../../time.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { DeviceReading, LinksReadInput } from '../../io/link-reading.js';
+import type { LinkDetails, SwitchPort } from '../../reporting/link-status.js';
+import { isMovableAddress } from '../../io/movable-address.js';
+import { retainEntries } from '../../configured/removed-names.js';
+import type { Ms } from '../../base/time.js';
 import { CANDIDATES_MAX, type SharedLinkDetails } from '../../wire/link-details-report.js';
 import { isTestingLinks } from '../quality/link-facts.js';
 import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';

@@ -2,7 +2,7 @@
  * Exchanges the details of NICs with the peers. Reports are not acknowledged, so they are repeated: soon after a change,
  * and then ever more rarely.
  */
-import type { Ms } from '../../time.js';
+import type { Ms } from '../../base/time.js';
 import { decodeLinkDetailsReport, encodeLinkDetailsReport } from '../../wire/link-details-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { PeerState } from '../heartbeats/peer-state.js';

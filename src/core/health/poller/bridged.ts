@@ -5,8 +5,8 @@
  */
 import type { Cluster, ClusterNode, Net, PingTarget } from '../../../config/cluster.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { pingTargetsOf } from '../../routed.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { pingTargetsOf } from '../../configured/routed.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 interface BridgedNets {
   /**

@@ -3,11 +3,11 @@
  * swapped or plugged into the wrong switch, or that two networks are connected.
  */
 import type { PollFrame } from '../../wire/poll-content.js';
-import { raiseAlarm, clearAlarmsWhere } from '../../journal.js';
+import { raiseAlarm, clearAlarmsWhere } from '../../reporting/journal.js';
 import { findCablingErrors, buildLayer2Segments } from './segment.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthContext } from '../state.js';
-import type { SegmentNic, CablingFinding } from '../../alarm.js';
+import type { SegmentNic, CablingFinding } from '../../reporting/alarm.js';
 
 /**
  * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless

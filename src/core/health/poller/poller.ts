@@ -11,8 +11,8 @@
  * A NIC that does not receive the local poller cannot answer it, so it sends its own polls instead. This keeps both
  * sides of a cut trunk monitored and lets a repaired NIC be noticed.
  */
-import { nextBackOffMs } from '../../back-off.js';
-import type { Cause } from '../../cause.js';
+import { nextBackOffMs } from '../../base/back-off.js';
+import type { Cause } from '../../reporting/cause.js';
 import { encodePoll, POLL_MULTICAST_MAC } from '../../wire/poll.js';
 import type { PollFrame, PollKind } from '../../wire/poll-content.js';
 import type { Ms } from '../../input.js';

@@ -11,7 +11,7 @@ import type { Ms } from '../../input.js';
 import { nicsWithCarrier, nicKey, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
 import { pingTargetState } from '../targets/target.js';
-import type { CablingFinding, SegmentNic } from '../../alarm.js';
+import type { CablingFinding, SegmentNic } from '../../reporting/alarm.js';
 
 export interface Layer2Segment {
   cards: SegmentNic[];

@@ -1,6 +1,6 @@
 /** Creates the state of the measurements on first use, and says which NICs probe each other. */
 import type { Ms } from '../../input.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthState } from '../state.js';
 import type { NetQuality, NicQuality, Pair, QualityState, Reception } from './state.js';

@@ -1,6 +1,6 @@
 /** Raises the alarms about loss and latency. They say where the fault is, what baton did, and what clients notice. */
-import { clearAlarm, raiseAlarm } from '../../journal.js';
-import type { LinkFaultStatus } from '../../link-status.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import { describeSwitchPort } from './link-facts.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
@@ -13,7 +13,7 @@ import { paceOf } from './pace.js';
 import type { NetQuality, NicQuality } from './state.js';
 import { isToTarget } from './suspects.js';
 import { buildPathTable } from './table.js';
-import type { LossOutcome } from '../../alarm.js';
+import type { LossOutcome } from '../../reporting/alarm.js';
 
 /**
  * The delays of the alarms, in samples. A move gets time to finish, so that the notification can report it, and a test

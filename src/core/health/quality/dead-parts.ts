@@ -1,7 +1,7 @@
 /** Logs a dead trunk or switch, which raises no alarm of its own, so that the event log still names it after the repair. */
 import type { Ms } from '../../input.js';
-import { logEvent } from '../../journal.js';
-import type { LinkFaultStatus } from '../../link-status.js';
+import { logEvent } from '../../reporting/journal.js';
+import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../sessions/foreign-heartbeats.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';

@@ -3,7 +3,7 @@
  * sender is known to owe frames, and only if the receiver's own record is at hand. Every other path is unknown.
  */
 import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';

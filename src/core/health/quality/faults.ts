@@ -1,6 +1,6 @@
 /** Gives the locator the evidence of the table of paths, once each for dead, lossy and slow paths. */
 import type { Ms } from '../../input.js';
-import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../link-status.js';
+import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../reporting/link-status.js';
 import { targetsOnBridgedNet } from '../poller/bridged.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContextWithoutActions } from '../state.js';

@@ -2,7 +2,7 @@
  * Turns the loss matrix into findings about the local NICs: which are blamed, which should give up their traffic and
  * to whom, and until when traffic must not return. Each node judges only its own NICs.
  */
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { Ms } from '../../input.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';

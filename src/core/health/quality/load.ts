@@ -1,5 +1,5 @@
 /** Classifies the traffic on a NIC, so that the loss in a full queue is not taken for a fault. */
-import { isMovableAddress } from '../../movable-address.js';
+import { isMovableAddress } from '../../io/movable-address.js';
 import type { NicLoadLevel, NicLoadLevels } from '../../wire/link-probe.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { nicLoad } from './link-facts.js';

@@ -1,5 +1,5 @@
 /** The locator: it explains the faulty paths by the smallest set of places, and names the other places that fit as well. */
-import type { FaultPlace } from '../../link-status.js';
+import type { FaultPlace } from '../../reporting/link-status.js';
 import {
   isToTarget,
   listSuspects,

@@ -1,6 +1,6 @@
 /** Tells the placement stage on which networks a node has no clean NIC. Each node reports its own in its heartbeats. */
-import { isHeld } from '../../avoidance.js';
-import { isDeepEqual } from '../../equality.js';
+import { isHeld } from '../../base/avoidance.js';
+import { isDeepEqual } from '../../base/equality.js';
 import { decodeLossyNets, encodeLossyNets } from '../../wire/lossy-nets.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { NodeEnvironment } from '../../environment.js';

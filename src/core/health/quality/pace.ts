@@ -1,6 +1,6 @@
 /** Derives the intervals of the loss measurement from `poll`. The figures in the comments are for the default. */
 import type { Ms } from '../../input.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Cluster } from '../../../config/cluster.js';
 
 export interface Pace {

@@ -8,8 +8,8 @@
  *
  * Only the upper branch moves traffic.
  */
-import type { LinkQualityStatus } from '../../link-status.js';
-import { retainEntries } from '../../removed-names.js';
+import type { LinkQualityStatus } from '../../reporting/link-status.js';
+import { retainEntries } from '../../configured/removed-names.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { enterFullPolling } from '../poller/poller.js';

@@ -4,9 +4,9 @@
  *   idle ──a lost frame──▶ test ──loss found──▶ watch ──every path is clean──▶ idle
  *     └──────a burst, which may come again──────▶
  */
-import { nextBackOffMs } from '../../back-off.js';
+import { nextBackOffMs } from '../../base/back-off.js';
 import type { Ms } from '../../input.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from '../heartbeats/path.js';

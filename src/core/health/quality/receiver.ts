@@ -1,5 +1,5 @@
 /** Admits link probes, and passes them to the measurement of their path. */
-import type { HealthInputDropReason } from '../../cause.js';
+import type { HealthInputDropReason } from '../../reporting/cause.js';
 import type { Input, Ms } from '../../input.js';
 import {
   decodeLinkProbeFrame,

@@ -3,7 +3,7 @@
  * which switch a NIC is on, but not how the switches are connected, so a trunk is any cut between two groups of NICs.
  */
 import type { Ms } from '../../input.js';
-import type { Attachment, FaultPlace } from '../../link-status.js';
+import type { Attachment, FaultPlace } from '../../reporting/link-status.js';
 
 /** `to` is a NIC or a ping target. */
 export interface Path {

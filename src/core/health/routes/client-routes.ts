@@ -3,10 +3,10 @@
  * because a router that ignores pings may still forward.
  */
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { clientNetsByPackage } from '../../client-nets.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { NicObservation, Route } from '../../input.js';
-import { isRoutedPackage } from '../../routed.js';
+import { isRoutedPackage } from '../../configured/routed.js';
 import type { MissingRoute } from '../../wire/health-flags.js';
 import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -5,10 +5,10 @@
  * when the daemon starts is assumed to be intentional.
  */
 import type { Ms, NicObservation, Route } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { targetsOnBridgedNet } from '../poller/bridged.js';
 import { findMissingRoutes } from './client-routes.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { isTargetAnswering } from '../targets/target.js';
 import type { HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
 

@@ -5,7 +5,7 @@
  *   length, magic, version, cluster ─▶ addresses ─▶ names ─▶ incarnation, replay ─▶ decryption
  *     ─▶ session proof ─▶ configuration ─▶ duplicate
  */
-import type { HealthInputDropReason } from '../../cause.js';
+import type { HealthInputDropReason } from '../../reporting/cause.js';
 import {
   validateHeartbeatNames,
   validateHeartbeatPrefix,

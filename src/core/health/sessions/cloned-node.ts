@@ -10,12 +10,12 @@
  * The first defends its addresses (RFC 5227 section 2.4), because the peers' heartbeats would otherwise go to the
  * clone's MAC.
  */
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { gratuitousArpRequest } from '../../wire/arp.js';
 import { ipFamily } from '../../wire/ip.js';
 import { unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { PollFrame } from '../../wire/poll-content.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { NEVER, nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
 

@@ -4,10 +4,10 @@
  */
 import type { Ms } from '../../input.js';
 import type { Alarm } from '../../status.js';
-import { clearAlarm, hasAlarms, raiseAlarm } from '../../journal.js';
+import { clearAlarm, hasAlarms, raiseAlarm } from '../../reporting/journal.js';
 import { NEVER, type HealthContext } from '../state.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
-import type { AlarmName } from '../../cause.js';
+import type { AlarmName } from '../../reporting/cause.js';
 
 /** The number of consecutive authentication failures that raises an alarm. Isolated failures are noise. */
 const AUTH_FAILURES_MIN = 5;

@@ -13,7 +13,7 @@ import type { Input, Ms } from '../../input.js';
 import type { ClusterKeysStatus } from '../../status.js';
 import type { KeyId } from '../../wire/crypto.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../../journal.js';
+import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import type { HealthState, HealthContext } from '../state.js';
 import type { ClusterKeyRotationState, PeerState } from '../heartbeats/peer-state.js';
 

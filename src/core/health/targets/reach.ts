@@ -1,7 +1,7 @@
 /** Determines whether this node or a peer can reach anything outside the cluster. */
 import type { Cluster } from '../../../config/cluster.js';
-import { clientNetsByPackage } from '../../client-nets.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { bridgedNetName, hasPingTargets, targetsOnBridgedNet } from '../poller/bridged.js';

@@ -6,7 +6,7 @@
  * every MAC address yields a link-local address. `target-requests.ts` decides when IPv4 may send one.
  */
 import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Address, NicObservation } from '../../input.js';
 import { arpProbe } from '../../wire/arp.js';
 import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix } from '../../wire/ip.js';

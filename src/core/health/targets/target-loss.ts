@@ -10,7 +10,7 @@
  *
  * On a layer 2 network, ARP requests or neighbor solicitations must be lost too, because a busy router may skip any ping.
  */
-import { nextBackOffMs } from '../../back-off.js';
+import { nextBackOffMs } from '../../base/back-off.js';
 import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
 import { bridgedNetConfig } from '../poller/bridged.js';

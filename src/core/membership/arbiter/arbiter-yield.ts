@@ -11,7 +11,7 @@
 import type { Cluster, Package } from '../../../config/cluster.js';
 import { checkResultOnNode, clientReachability, type ClientReachability } from '../../health/monitor.js';
 import type { HealthState } from '../../health/state.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import {

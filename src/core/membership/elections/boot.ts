@@ -12,7 +12,7 @@ import { isQuorum } from '../voters/quorum.js';
 import { isArbiterReached } from '../voters/reachable-voters.js';
 import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
 import { eligibleNodeNames } from '../voters/voters.js';
-import { hasVotingArbiter } from '../../arbiter-location.js';
+import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 
 /** The content of `boot.json` in the run directory. */
 interface BootMark {

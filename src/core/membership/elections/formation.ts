@@ -1,5 +1,5 @@
 /** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { arbiterVoterKey, initializeArbiter, canArbiterVote } from '../arbiter/arbiter.js';
 import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
@@ -29,7 +29,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { hasVotingArbiter } from '../../arbiter-location.js';
+import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
 

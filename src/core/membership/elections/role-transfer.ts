@@ -5,7 +5,7 @@
  *   active node   `seeksRole`, reply ──▶                              coordinator ──append──▶
  *   coordinator                          grant, follower ──transfer──▶
  */
-import type { MembershipInputDropReason } from '../../cause.js';
+import type { MembershipInputDropReason } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 import type { RoleTransferMessage } from '../../wire/membership-message.js';
 import { packageCountsByNode, runsAnyPackage } from './active-nodes.js';

@@ -3,7 +3,7 @@
  *
  *   the node that finds out ──report, with each reply──▶ coordinator ──cluster state──▶ alarm on every node
  */
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { DoubleRunMessage } from '../../wire/membership-message.js';
 import {
   BLANK_VERSION,

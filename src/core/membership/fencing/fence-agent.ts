@@ -5,7 +5,7 @@
 import type { RunAgentOptions } from '../../action.js';
 import type { Cluster, FenceAgent } from '../../../config/cluster.js';
 import type { FenceAgentMetadata, Ms } from '../../input.js';
-import { secretValues, secretsInArgument, secretsInCommand } from '../../secret.js';
+import { secretValues, secretsInArgument, secretsInCommand } from '../../configured/secret.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 

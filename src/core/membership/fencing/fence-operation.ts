@@ -2,10 +2,10 @@
  * Runs one operation that fences or unfences a node. The node's agents run one at a time, in configuration order (rule
  * C6c).
  */
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { Action } from '../../action.js';
 import type { FenceAgent } from '../../../config/cluster.js';
-import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../journal.js';
+import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../reporting/journal.js';
 import type { AgentOutcome, Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';

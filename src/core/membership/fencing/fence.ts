@@ -13,7 +13,7 @@ import type { MembershipStatus } from '../../status.js';
 import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import type { MembershipState, MembershipContextWithoutActions } from '../state.js';
 import type { FenceOperation } from './fence-state.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 /**
  * Returns the time until which heartbeats from a fenced node may predate the fencing. Trusting them would make the node

@@ -47,7 +47,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 /** For this long after the daemon starts, a node that has not sent anything yet may still be starting too. */
 const STARTUP_GRACE_MS: Ms = 10_000;

@@ -11,7 +11,13 @@
  */
 import type { Timing } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { compareRevisions, revisionNumber, runsRevision, type Revision, type ConfigTextId } from '../../revision.js';
+import {
+  compareRevisions,
+  revisionNumber,
+  runsRevision,
+  type Revision,
+  type ConfigTextId,
+} from '../../configured/revision.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { compareVersions, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
 import { watchdogTimeoutForPlacement } from '../fencing/exclusive.js';

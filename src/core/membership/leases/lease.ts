@@ -2,7 +2,7 @@
  * Implements the lease holder's side: it handles grants, tracks the lease and determines what may be served under it
  * (rules N1 to N3, N8, C8).
  */
-import type { MembershipInputDropReason } from '../../cause.js';
+import type { MembershipInputDropReason } from '../../reporting/cause.js';
 import type { LeaseGrantMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -12,7 +12,7 @@ import { commitVersionToReportToNode, desiredPackageStateOnNode } from '../moves
 import { leaseMs } from './lease-duration.js';
 import { updateCoordinatorLease } from '../elections/role.js';
 import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 /**
  * Handles a lease grant from the coordinator. Each grant answers a message from this node, and the lease is counted

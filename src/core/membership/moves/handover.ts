@@ -10,7 +10,7 @@
  * sequences the move by when it notifies each node. A new coordinator finds both nodes in the cluster state and does
  * the same.
  */
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import {
   compareVersions,
   formatStateVersion,
@@ -22,7 +22,7 @@ import { isRecordOnDisk } from '../replication/durable.js';
 import { needsFence } from '../fencing/fence.js';
 import { relayedMoves } from './relayed-move.js';
 import { otherNodeNames, type CoordinatorState, type MembershipContextWithoutActions } from '../state.js';
-import { findPackage, isListed } from '../../lookup.js';
+import { findPackage, isListed } from '../../base/lookup.js';
 
 interface Handover extends Required<Pick<Placement, 'epoch' | 'giver'>> {
   name: string;

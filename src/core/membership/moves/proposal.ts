@@ -1,5 +1,5 @@
 /** Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7). */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { matchesLocalConfig } from '../leases/lease-config.js';
@@ -40,8 +40,8 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { isListed } from '../../lookup.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { isListed } from '../../base/lookup.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 /**
  * A requested placement. With `giver`, the move is prepared (rule C7) or relayed: that source node keeps serving until

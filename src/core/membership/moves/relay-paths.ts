@@ -3,7 +3,7 @@
  * depends on this record, because every move tests its paths again (`takeover/relay/path-test.ts`).
  */
 import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../time.js';
+import type { Ms } from '../../base/time.js';
 import { ipFamily } from '../../wire/ip.js';
 import type { PathTestResult, RelayPath } from '../../wire/path-test.js';
 

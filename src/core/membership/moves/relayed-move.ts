@@ -2,9 +2,9 @@
  * The coordinator's side of a relayed move (rules M1 to M9). The coordinator only names both nodes in the placement,
  * and removes the source node once it has released the package. The two nodes sequence the rest (`takeover/relay`).
  */
-import { routedNetOf } from '../../routed.js';
+import { routedNetOf } from '../../configured/routed.js';
 import type { Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { ClusterState, MoveSource, Placement } from '../replication/cluster-state.js';
 import { lastRelayPathFailure } from './relay-paths.js';

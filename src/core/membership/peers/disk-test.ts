@@ -5,7 +5,7 @@
 import type { Input, Ms } from '../../input.js';
 import { isRecordOnDisk } from '../replication/durable.js';
 import type { MembershipContext } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 /** The ID of every test write. It is below that of any real write, so its result confirms none of those. */
 export const TEST_WRITE_ID = 0;

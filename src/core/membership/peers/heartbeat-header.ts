@@ -3,9 +3,9 @@ import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../../w
 import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../wire/health-flags.js';
 import { decodeHeartbeatHeader, encodeHeartbeatHeader, type HeartbeatHeader } from '../../wire/heartbeat-header.js';
 import { PART_KIND } from '../../wire/part.js';
-import { isDeepEqual, type DecisionInputs } from '../../equality.js';
+import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
 import { peerInfo as peerOf, setRecurringParts } from '../../health/monitor.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { HealthState } from '../../health/state.js';
 import type { AcceptedHeartbeat } from '../../environment.js';
 import { mayActAsCoordinator } from '../replication/durable.js';

@@ -12,7 +12,7 @@ import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
 import { mayOwnGateStayOpenPastLease } from '../leases/maintenance.js';
 import type { MembershipState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 /** The number of lease losses that marks a node as slow. One may be due to an election, and two to a brief disturbance. */
 const LEASE_LOSS_LIMIT = 3;

@@ -1,5 +1,5 @@
 /** Provides the later stages with the membership stage's view of each node. */
-import type { Hold } from '../../avoidance.js';
+import type { Hold } from '../../base/avoidance.js';
 import type { Package } from '../../../config/cluster.js';
 import { NO_HEALTH_FLAGS, type MissingRoute, type ReadinessTest } from '../../wire/health-flags.js';
 import type { ReportedPackageState } from '../../wire/heartbeat-header.js';
@@ -7,7 +7,7 @@ import type { HealthState } from '../../health/state.js';
 import type { Ms } from '../../input.js';
 import type { PeerHealth, PeerStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
-import type { FenceWait } from '../../reason.js';
+import type { FenceWait } from '../../reporting/reason.js';
 import { BLANK_VERSION, isAfterForce } from '../replication/cluster-state.js';
 import { exclusivePackages, waitForStorageRelease } from '../fencing/exclusive.js';
 import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from '../fencing/fence.js';

@@ -2,7 +2,7 @@
  * Shares which networks are stranded: they stay on a failed interface although another one works, for example because
  * of a lock. Their clients are cut off. Placement still counts such a network as up, so that a lock moves no package.
  */
-import { isDeepEqual } from '../../equality.js';
+import { isDeepEqual } from '../../base/equality.js';
 import type { HealthState } from '../../health/state.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';

@@ -2,7 +2,7 @@
  * Defines the cluster state, the replicated record of everything that the cluster has decided. Only the coordinator
  * writes it, and it is always replicated as a whole.
  */
-import type { RevisionOrigin, Revision } from '../../revision.js';
+import type { RevisionOrigin, Revision } from '../../configured/revision.js';
 
 /**
  * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a

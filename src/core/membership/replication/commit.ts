@@ -1,6 +1,6 @@
 /** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
-import { assert } from '../../assert.js';
-import type { Cause } from '../../cause.js';
+import { assert } from '../../base/assert.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 import {
   BLANK_VERSION,

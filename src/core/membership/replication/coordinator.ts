@@ -2,7 +2,7 @@
  * Implements the coordinator: it sends rounds of appends, collects the replies, commits the cluster state and grants
  * leases (rules Q2, Q3, C1 to C5).
  */
-import type { MembershipInputDropReason } from '../../cause.js';
+import type { MembershipInputDropReason } from '../../reporting/cause.js';
 import type { AppendReplyMessage, EarlyAckMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
 import { nextMessageSequence, retransmitMs, sentAtForSequence } from './follower.js';

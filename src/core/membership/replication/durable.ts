@@ -3,7 +3,7 @@
  * on it is sent before the write completes. A failed write is retried every second, and meanwhile this node sends
  * only what rules D1 and D2 allow.
  */
-import { assert } from '../../assert.js';
+import { assert } from '../../base/assert.js';
 import type { Input, Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import {
@@ -24,7 +24,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 const RETRY_MS = 1000;
 /** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */

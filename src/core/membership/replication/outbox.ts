@@ -12,7 +12,7 @@ import type { HealthState } from '../../health/state.js';
 import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 /**
  * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can

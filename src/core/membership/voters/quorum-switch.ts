@@ -5,7 +5,7 @@
  *   either node may lead alone ──probation passed──▶ only the coordinator may ──all nodes stored that──▶ voter change
  */
 import type { Cluster } from '../../../config/cluster.js';
-import type { ConfigChangeImpact } from '../../revision.js';
+import type { ConfigChangeImpact } from '../../configured/revision.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
 import { appendClusterState } from '../replication/commit.js';

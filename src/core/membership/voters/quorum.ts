@@ -5,7 +5,7 @@
  *   next       a b c          needs two of these three
  *   previous   c d @arbiter   and two of these three, so {b c d} is a quorum and {a b c} is not
  */
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { ClusterState, Voter } from '../replication/cluster-state.js';
 import { NEVER, voterKey, type VoterKey } from '../state.js';

@@ -6,8 +6,8 @@
  * A node that has lost its disk, or an arbiter that was recreated, is a different voter with the same name (rule V4).
  * The old voter is removed and the new one is added.
  */
-import { recordDecision } from '../../journal.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { recordDecision } from '../../reporting/journal.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
@@ -30,7 +30,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { hasVotingArbiter } from '../../arbiter-location.js';
+import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 
 /** Rule V2: the desired voters must have been stable for this long before they are applied. */
 const SETTLED_MS = 800;

@@ -3,7 +3,7 @@
  * vote that could keep the peer from returning, so the address itself shows whether the last node still serves.
  */
 import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { hasPingTargets } from '../../health/poller/bridged.js';
 import {
   clientLinkSince,
@@ -15,7 +15,7 @@ import {
 } from '../../health/monitor.js';
 import type { HealthState } from '../../health/state.js';
 import type { Ms } from '../../input.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import { HEARTBEAT_LAG_TIMEOUTS, keepsServingWithoutTarget } from './isolation.js';

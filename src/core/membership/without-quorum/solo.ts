@@ -30,7 +30,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 /**
  * Decides whether this node leads, based on the time and the peer's heartbeats. The peer's silence is acted on only if

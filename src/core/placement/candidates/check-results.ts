@@ -2,9 +2,9 @@
 import type { Package } from '../../../config/cluster.js';
 import { passesRequiredChecks, type PackageCheckResult } from '../../health/monitor.js';
 import type { PackageStatus } from '../../status.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import type { NodeSnapshot } from '../state.js';
-import type { Wording } from '../../wording.js';
+import type { Wording } from '../../reporting/wording.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 

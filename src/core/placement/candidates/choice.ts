@@ -1,5 +1,5 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, lossyNetsOf, packageNamesPlacedOn, type PlacementContext } from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';

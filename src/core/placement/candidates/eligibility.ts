@@ -1,6 +1,6 @@
 /** Determines which nodes can receive a package and, for the others, why not. */
 import type { Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { LossyNet } from '../../health/monitor.js';
 import type {
   MoveSource,
@@ -8,7 +8,7 @@ import type {
   PackageOverride,
   Placement,
 } from '../../membership/replication/cluster-state.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { bansOf } from './bans.js';
 import { findCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { findLock } from './locks.js';

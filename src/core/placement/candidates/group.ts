@@ -4,7 +4,7 @@
  * node if that alone lets another package start, provided that it has somewhere to go.
  */
 import type { Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import {
   whyNodeLacksCapacity,
@@ -16,8 +16,8 @@ import {
   exclusionMap,
 } from './eligibility.js';
 import type { ClusterSnapshot } from '../state.js';
-import { findPackage } from '../../lookup.js';
-import type { Reason } from '../../reason.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Reason } from '../../reporting/reason.js';
 
 /** A move of one package from the node `from` to the node `to`, so that the package `for` can run there. */
 export interface Eviction {

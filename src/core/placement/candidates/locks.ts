@@ -10,7 +10,7 @@ import {
 } from '../../membership/replication/cluster-state.js';
 import type { LockStatus } from '../../status.js';
 import type { PlacementStageContext, ClusterSnapshot } from '../state.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 
 export type LockKey = `${'package' | 'node'} ${string}`;
 

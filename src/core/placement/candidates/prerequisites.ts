@@ -9,8 +9,8 @@ import { sendToPeer } from '../../health/monitor.js';
 import { NEVER } from '../../health/state.js';
 import type { PackagePrerequisites, Input, Ms } from '../../input.js';
 import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from '../state.js';
-import { findPackage } from '../../lookup.js';
-import type { Reason } from '../../reason.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Reason } from '../../reporting/reason.js';
 
 /** The interval at which the report is repeated, because it is not acknowledged and a restarted daemon has lost it. */
 const REPORT_INTERVAL_MS: Ms = 5000;

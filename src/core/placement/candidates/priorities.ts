@@ -2,9 +2,9 @@
 import type { HealthCheck, Package } from '../../../config/cluster.js';
 import { effectivePriority, weightedChecks } from '../../health/monitor.js';
 import type { PackageStatus } from '../../status.js';
-import type { Outranked } from '../../reason.js';
+import type { Outranked } from '../../reporting/reason.js';
 import type { NodeSnapshot } from '../state.js';
-import type { Wording } from '../../wording.js';
+import type { Wording } from '../../reporting/wording.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 

@@ -2,7 +2,7 @@
 import type { Package } from '../../../config/cluster.js';
 import type { ReadinessTest } from '../../wire/health-flags.js';
 import type { NamedMissingRoute } from '../../membership/peers/node-view.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { failingWeightedChecks } from './priorities.js';
 import type { ClusterSnapshot } from '../state.js';
 

@@ -2,7 +2,7 @@
  * Implements an orderly stop, in which this node hands its packages to other nodes and waits for that as long as it
  * makes sense.
  */
-import { logEvent } from '../../journal.js';
+import { logEvent } from '../../reporting/journal.js';
 import type { Ms } from '../../input.js';
 import * as membership from '../../membership/member.js';
 import { chooseBestNode } from '../candidates/choice.js';
@@ -10,7 +10,7 @@ import { buildClusterSnapshot } from '../snapshot.js';
 import { totalMoveDelayFromProgramsMs } from '../programs.js';
 import { totalMoveDelayFromDrainsMs } from './relayed-move.js';
 import type { PlacementStageContext } from '../state.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 const DEPARTURE_TIMEOUT_MS: Ms = 5000;
 

@@ -1,6 +1,6 @@
 /** Warns an operator of ports that serve clients, and on which the destination of a planned move has no listener. */
 import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { MOVING_REQUESTS } from './move-verification.js';
 import { decidePlacements, type PlacementDecision } from '../placement.js';

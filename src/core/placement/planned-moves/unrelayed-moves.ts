@@ -1,5 +1,5 @@
 /** Tells the operator which moves of a request were not relayed, because the test of their path failed. */
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import { lastRelayPathFailure } from '../../membership/moves/relay-paths.js';
 import type { OperatorRequestTask, PlacementStageContext } from '../state.js';
 

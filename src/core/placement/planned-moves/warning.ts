@@ -21,7 +21,7 @@ import type { PlacementDecision } from '../placement.js';
 import type { PlacementStageContext, ClusterSnapshot, OperatorRequestTask, IssuedMoveWarning } from '../state.js';
 import { taskTimeoutMs } from '../requests/task.js';
 import type { PlacementVerdict } from '../verdict.js';
-import { causeTraits, type PlacementCause } from '../../placement-causes.js';
+import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
 
 /**
  * The longest wait for warned programs to get ready for a move, if the daemon on the package's node is stopping. That

@@ -6,7 +6,7 @@ import type { Package } from '../../../config/cluster.js';
 import { weightedChecks } from '../../health/monitor.js';
 import type { Ms } from '../../input.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
 import { findBlocker } from '../candidates/eligibility.js';
 import * as group from '../candidates/group.js';

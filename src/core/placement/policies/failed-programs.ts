@@ -5,7 +5,7 @@ import {
   type OperatorOverrides,
 } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import type { ClusterSnapshot, Reports } from '../state.js';
 
 /**

@@ -1,6 +1,6 @@
 /** Decides where a package goes when it should not stay on its node, and whether it may go there now. */
-import type { PlacementAlarm } from '../../alarm.js';
-import type { Reason } from '../../reason.js';
+import type { PlacementAlarm } from '../../reporting/alarm.js';
+import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, packageNets, packageNetsDownOrUnknown } from '../candidates/eligibility.js';
 import {
   findCheckFailure,
@@ -19,7 +19,7 @@ import {
   type PackagePlacementInputs,
   type PlacementVerdict,
 } from '../verdict.js';
-import { causeTraits, type PlacementCause } from '../../placement-causes.js';
+import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
 
 /**
  * Returns the verdict for a package that should leave `node`. It stays or is stopped if it cannot or may not go

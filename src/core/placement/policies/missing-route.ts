@@ -4,7 +4,7 @@
  */
 import type { Ms } from '../../input.js';
 import type { NamedMissingRoute } from '../../membership/peers/node-view.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import { missingRoutesOf } from '../candidates/readiness-tests.js';

@@ -1,9 +1,9 @@
 /** Decides when a package moves because clients cannot reach it: back after a planned move, or on to a ready node. */
-import { causeTraits } from '../../placement-causes.js';
+import { causeTraits } from '../../reporting/placement-causes.js';
 import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { placementReasons } from '../../membership/member.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
 import { decidePackageMoveOffNode } from './leaving.js';

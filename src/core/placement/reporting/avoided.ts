@@ -1,6 +1,6 @@
 /** Lists what placement avoids at present, for the status and for `package reset-failed`. */
 import type { Package } from '../../../config/cluster.js';
-import { endOf, type Avoidance } from '../../avoidance.js';
+import { endOf, type Avoidance } from '../../base/avoidance.js';
 import { bansOf } from '../candidates/bans.js';
 import { failoverWait } from '../policies/damping.js';
 import type { ClusterSnapshot } from '../state.js';

@@ -4,7 +4,7 @@
  * they must find room together.
  */
 import type { Package } from '../../../config/cluster.js';
-import type { Reason } from '../../reason.js';
+import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, type Placements } from '../candidates/eligibility.js';
 import { progressivelyRelaxedSnapshots } from '../candidates/choice.js';
 import { whyMoveLimitForbidsFailover } from '../policies/damping.js';

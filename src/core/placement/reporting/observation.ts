@@ -1,6 +1,6 @@
 /** Collects the facts about a package from which `assessAvailability` decides whether it is up. */
-import type { AvailabilityFacts } from '../../availability.js';
-import type { SilenceDoubt } from '../../status-details.js';
+import type { AvailabilityFacts } from '../../reporting/availability.js';
+import type { SilenceDoubt } from '../../reporting/status-details.js';
 import type { Package } from '../../../config/cluster.js';
 import type { LocalPackageState } from '../../environment.js';
 import { compareVersions, formatStateVersion, type ClusterState } from '../../membership/replication/cluster-state.js';

@@ -1,7 +1,7 @@
 /** Reports what keeps a package from serving its clients. It is computed only for the status, and decides nothing. */
 import type { Cluster, Package } from '../../../config/cluster.js';
 import { checkedUnit } from '../../health/checks/checked-unit.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import type { PackageObstacle, PackageStatus } from '../../status.js';
 import { commandLine } from '../../request.js';
 import { exclusionMap, packageNetsDownOrUnknown } from '../candidates/eligibility.js';

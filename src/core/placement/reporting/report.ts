@@ -1,12 +1,12 @@
 /** Derives each package's state for the status output and the alarms. */
-import type { PlacementAlarm, PlacementFacts } from '../../alarm.js';
-import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../../journal.js';
+import type { PlacementAlarm, PlacementFacts } from '../../reporting/alarm.js';
+import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import { needsManualFencing } from '../../membership/fencing/exclusive.js';
 import { bansOf } from '../candidates/bans.js';
 import { countMove } from '../policies/damping.js';
 import * as membership from '../../membership/member.js';
 import type { NodeStatus, PackageStatus } from '../../status.js';
-import { assessAvailability, type AvailabilityFacts } from '../../availability.js';
+import { assessAvailability, type AvailabilityFacts } from '../../reporting/availability.js';
 import type { Package } from '../../../config/cluster.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { packageChecksStatus } from '../candidates/check-results.js';

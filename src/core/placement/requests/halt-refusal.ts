@@ -1,7 +1,7 @@
 /** Keeps `baton node halt` from giving up a working package while its standby nodes are not ready. */
 import type { Package } from '../../../config/cluster.js';
-import type { Reason } from '../../reason.js';
-import { describeReasons } from '../../wording.js';
+import type { Reason } from '../../reporting/reason.js';
+import { describeReasons } from '../../reporting/wording.js';
 import { isNodeOutOfService, servingNode, findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically } from '../candidates/group.js';
 import type { ClusterSnapshot } from '../state.js';

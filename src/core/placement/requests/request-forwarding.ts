@@ -13,7 +13,7 @@ import { FAR_FUTURE, NEVER } from '../../health/state.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../health/sessions/foreign-heartbeats.js';
 import type { Ms } from '../../input.js';
 import * as membership from '../../membership/member.js';
-import { isClusterRequest } from '../../request-fields.js';
+import { isClusterRequest } from '../../io/request-fields.js';
 import { authorOf, type OperatorAnswer, type ClusterRequest, type OperatorRequest } from '../../request.js';
 import { addDryRunStepsToAnswer } from './dry-run.js';
 import {

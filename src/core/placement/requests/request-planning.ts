@@ -16,8 +16,8 @@ import { whyNodeHaltIsRefused } from './halt-refusal.js';
 import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
 import { decidePlacements } from '../placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
-import { findPackage } from '../../lookup.js';
-import { describeReasons } from '../../wording.js';
+import { findPackage } from '../../base/lookup.js';
+import { describeReasons } from '../../reporting/wording.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is

@@ -5,7 +5,7 @@
 import type { Cluster } from '../../../config/cluster.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeForwardedResponse } from '../../wire/forwarded-request.js';
-import { logEvent } from '../../journal.js';
+import { logEvent } from '../../reporting/journal.js';
 import * as health from '../../health/monitor.js';
 import { FAR_FUTURE } from '../../health/state.js';
 import type { Ms } from '../../input.js';
@@ -33,7 +33,7 @@ import { whyPackageWillNotRun } from '../placement.js';
 import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { maxMoveDelayFromDrainsMs } from '../planned-moves/relayed-move.js';
 import type { ClusterSnapshot, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 /** How long an answer is kept, so that a resent request gets the same answer. */
 const ANSWER_RETENTION_MS: Ms = 30_000;

@@ -6,7 +6,7 @@
  */
 import type { Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import { type AddressClaim, isOwnMac } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating-address.js';

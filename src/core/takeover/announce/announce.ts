@@ -7,10 +7,10 @@
  * an older one, so the last announcement on the wire always comes from the current owner. If the network limits the
  * announcement rate, first rounds go before repeats, and the longest-waiting burst goes first.
  */
-import { isRoutedNet, pingTargetsOf } from '../../routed.js';
-import type { Cause } from '../../cause.js';
+import { isRoutedNet, pingTargetsOf } from '../../configured/routed.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Action } from '../../action.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { arpRequest, gratuitousArpReply, gratuitousArpRequest } from '../../wire/arp.js';
 import { ipFamily } from '../../wire/ip.js';
 import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../wire/ndp.js';

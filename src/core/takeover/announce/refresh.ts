@@ -2,7 +2,7 @@
  * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
  * it or stays wrong for long, and at once when a reachability probe fails.
  */
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { Ms } from '../../input.js';
 import { NEVER } from '../../health/state.js';
 import type { ReachabilityState } from '../../reachability/state.js';

@@ -1,5 +1,5 @@
 /** Defines the state of address announcements, verification probes and address conflicts, as plain data. */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 
 /** A burst of announcements for one address. */

@@ -7,14 +7,14 @@
  * The package runs in the meantime. If the wrong MAC answers, or none does, the address is announced and verified
  * again. After several attempts an alarm is raised, and the attempts continue.
  */
-import { isRoutedNet } from '../../routed.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { isRoutedNet } from '../../configured/routed.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, floatingNets, findFloatingAddress } from '../floating-address.js';

@@ -9,9 +9,9 @@
  *
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
-import type { DecisionInputs } from '../../equality.js';
-import { findPackage } from '../../lookup.js';
-import { isRoutedNet } from '../../routed.js';
+import type { DecisionInputs } from '../../base/equality.js';
+import { findPackage } from '../../base/lookup.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import type { OperatorRequest } from '../../request.js';

@@ -7,8 +7,8 @@
  *
  * Each evaluation compares the desired state with the actual one. The lease is checked first, on every input.
  */
-import { isRoutedNet } from '../../routed.js';
-import { type DecisionInputs, isDeepEqual } from '../../equality.js';
+import { isRoutedNet } from '../../configured/routed.js';
+import { type DecisionInputs, isDeepEqual } from '../../base/equality.js';
 import { PART_KIND } from '../../wire/part.js';
 import { decodeProbeRequest, decodeProbeResult } from '../../wire/address-probe.js';
 import type { Input, Ms } from '../../input.js';
@@ -105,7 +105,7 @@ import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-rou
 import type { TakeoverState } from '../state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
 import { yieldToUnleasedPeer } from './unleased-peer.js';
-import { isListed } from '../../lookup.js';
+import { isListed } from '../../base/lookup.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {

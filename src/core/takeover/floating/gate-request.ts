@@ -7,15 +7,15 @@
  * that revokes a permission does not wait, however.
  */
 import type { Cluster } from '../../../config/cluster.js';
-import { isDeepEqual } from '../../equality.js';
+import { isDeepEqual } from '../../base/equality.js';
 import type { GateOutcome, Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';
 import { tolerantNodeTimeoutMs } from '../../membership/leases/lease-duration.js';
-import { isListed } from '../../lookup.js';
+import { isListed } from '../../base/lookup.js';
 
 const RETRY_FIRST: Ms = 5;
 const RETRY_LONGEST: Ms = 1000;

@@ -10,9 +10,9 @@
  */
 import type { KernelNetworkChange } from '../../action.js';
 import type { Address, Ms, Route } from '../../input.js';
-import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../routed.js';
+import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../configured/routed.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { findFloatingAddress, type FloatingAddress } from '../floating-address.js';
 import { routeKey } from '../identity.js';

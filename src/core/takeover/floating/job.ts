@@ -11,8 +11,8 @@
  *
  * The package's programs run their steps while it is starting or halting (see ../program/).
  */
-import { isRoutedNet } from '../../routed.js';
-import type { Cause } from '../../cause.js';
+import { isRoutedNet } from '../../configured/routed.js';
+import type { Cause } from '../../reporting/cause.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { logEvent, recordDecision } from '../alarms.js';

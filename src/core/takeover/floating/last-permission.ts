@@ -8,7 +8,7 @@ import type { NodeEnvironment } from '../../environment.js';
 import type { PermissionToServePackages } from '../context.js';
 import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';
 import type { PermissionToServeSnapshot } from './state.js';
-import { isDeepEqual } from '../../equality.js';
+import { isDeepEqual } from '../../base/equality.js';
 
 export function snapshotPermissionToServe({
   leaseEnd,

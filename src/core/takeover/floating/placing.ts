@@ -9,16 +9,16 @@
  * A requested change counts as done when computing the next difference, because the netlink worker applies changes in
  * order. A requested removal does not count as done when asking whether the kernel may have the address (rule N5).
  */
-import { labelOnInterface } from '../../address-label.js';
-import type { ErrorCode } from '../../cause.js';
+import { labelOnInterface } from '../../configured/address-label.js';
+import type { ErrorCode } from '../../reporting/cause.js';
 import type { KernelNetworkChange } from '../../action.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import {
   type FloatingAddress,

@@ -4,7 +4,7 @@
  * covers is added as a /64, the size of an IPv6 subnet (RFC 4291 section 2.5.1). IPv4 has no such rule, so baton raises
  * an alarm there, as it does if IPv6 is disabled.
  */
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { IpPrefix } from '../../../config/cluster.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { Ms, Route } from '../../input.js';
@@ -12,7 +12,7 @@ import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from '../floating-address.js';
 import { activeNicForNet } from '../own-nets.js';
-import type { UnanswerableCause } from '../../alarm.js';
+import type { UnanswerableCause } from '../../reporting/alarm.js';
 
 const SUBNET_LENGTH_6 = 64;
 /** The delay before the alarm, because routes are briefly missing while the host boots or restarts its network. */

@@ -1,8 +1,8 @@
 /** Defines the state of this node's floating addresses, as plain data. */
-import type { DecisionInputs } from '../../equality.js';
+import type { DecisionInputs } from '../../base/equality.js';
 import type { Address, Ms } from '../../input.js';
 import type { StateVersion } from '../../membership/replication/cluster-state.js';
-import type { GateRelay } from '../../relay.js';
+import type { GateRelay } from '../../io/relay.js';
 import type {
   AddressProbesForPeersState,
   PeriodicAnnouncementSchedule,

@@ -2,10 +2,10 @@
  * Returns whether the repair of an address must wait. When another program adds or removes a floating address on this
  * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 

@@ -11,7 +11,7 @@
  *
  * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import { isLinkLocal, ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
 import { arpProbe, arpRequest } from '../../wire/arp.js';
 import { ipFamily, linkLocalAddressOfMac } from '../../wire/ip.js';

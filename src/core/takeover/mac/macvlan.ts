@@ -15,7 +15,7 @@ import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js'
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { findFloatingAddress, nicAddressKey } from '../floating-address.js';
 import type { RequestedAddressChange } from '../floating/state.js';

@@ -1,5 +1,5 @@
 /** Sends requests to run, terminate and forget commands to the keeper, the separate process that supervises programs. */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { ProgramRun } from '../../input.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
@@ -12,7 +12,7 @@ import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { hasProgramFailedOrExited, findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 type Subject = Pick<
   TrackedProgramRun,

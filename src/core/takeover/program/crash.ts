@@ -5,7 +5,7 @@
  *   started or adopted ──▶ early monitors ──pass──▶ watched ──a process exits──▶ early monitors ──▶ watched or failed
  */
 import type { Cluster, PackageProgram } from '../../../config/cluster.js';
-import { batchIntervalMs } from '../../batching.js';
+import { batchIntervalMs } from '../../base/batching.js';
 import { RESTART_GRACE_MS, crashRetryMs } from '../../health/checks/check-crash.js';
 import type { Ms } from '../../input.js';
 import type { TakeoverContext } from '../context.js';

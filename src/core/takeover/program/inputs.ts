@@ -20,7 +20,7 @@ import {
 import { addRun, ensureProgramState, removeRun, type TrackedProgramRun } from './state.js';
 import { setDegradedReason } from './monitoring.js';
 import { handleWatchdogStatus } from './watchdog.js';
-import { batchIntervalMs } from '../../batching.js';
+import { batchIntervalMs } from '../../base/batching.js';
 
 type Request<Ask> = Extract<OperatorRequest, { ask: Ask }>;
 

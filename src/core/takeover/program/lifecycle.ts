@@ -47,7 +47,7 @@ import { stopStrayProgramInstances } from './strays.js';
 import { addressesByStartPosition } from './start-order.js';
 import { feedWatchdog } from './watchdog.js';
 import { nextMonitorAt, updateDegradedAlarm, runDueMonitor } from './monitoring.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 /** The minimum time for which a restarted daemon leaves programs alone, unless a coordinator places them elsewhere. */
 const ADOPTION_MS: Ms = 10_000;

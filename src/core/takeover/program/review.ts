@@ -2,12 +2,12 @@
  * Evaluates the commands that have ended. A failed program is restarted on this node, or the node gives up its package
  * (rule R6).
  */
-import { isHeld, nextHold } from '../../avoidance.js';
+import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Ms } from '../../input.js';
 import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../serving-permission.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
@@ -27,7 +27,7 @@ import {
 } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 /**
  * The back-off between restarts. The first restart is immediate, and each further one within the window is delayed

@@ -8,8 +8,8 @@ import { programsInStartOrder } from '../../placement/programs.js';
 import { commandResult } from './result.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import type { TakeoverContext } from '../context.js';
-import { findPackage } from '../../lookup.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { findPackage } from '../../base/lookup.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 
 export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
   const pkg = findPackage(cluster, name);

@@ -2,7 +2,7 @@
  * Determines where a package's addresses come among its programs in the start and stop order (rule R3), and when its
  * programs count as started or as released (rule R5).
  */
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Package } from '../../../config/cluster.js';
 import { isProgram } from '../../placement/programs.js';
 import type { TakeoverContext } from '../context.js';
@@ -17,7 +17,7 @@ import {
   programStartRunsOldestFirst,
   runningProgramCount,
 } from './stack.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 
 /** Returns, for each address in configuration order, the number of programs that start before it. */
 const addressPositions = memoizeByObject(({ resources }: Package): readonly number[] => {

@@ -1,5 +1,5 @@
 /** Defines the state of the programs that this node runs, as plain data. */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms, ProgramRun } from '../../input.js';
 import type { ProgramStatus } from '../../status.js';
 

@@ -6,13 +6,13 @@
  *     ▲                   │                        │
  *     └──still elsewhere──┘◀───────taken away──────┘
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
-import { clearAlarm, logEvent, raiseAlarm } from '../../journal.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
-import type { ProviderAnswer } from '../../provider-command.js';
+import type { ProviderAnswer } from '../../io/provider-command.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../back-off.js';
+import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../base/back-off.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import type { ClaimState, ProviderTarget } from './state.js';

@@ -3,10 +3,10 @@
  * failover needs them. There is one test for each account, however many addresses it has, and no claim waits for it.
  */
 import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Input, Ms } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../journal.js';
-import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../provider-command.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../io/provider-command.js';
 import { FAILURES_UNTIL_ALARM, RETRY_AFTER_MAX_MS, retryDelayMs } from './claim.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import { providerTargets, type ProviderTarget, type StandbyTest } from './state.js';

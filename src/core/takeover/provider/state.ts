@@ -1,9 +1,9 @@
 /** Defines the state of this node's provider addresses, and lists the addresses that it may have to claim. */
 import type { Cluster } from '../../../config/cluster.js';
 import type { ProviderAddress } from '../../../config/model/provider-address.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
-import type { ProviderCommand } from '../../provider-command.js';
+import type { ProviderCommand } from '../../io/provider-command.js';
 
 export interface ProviderState {
   /** The addresses of the packages that run on this node, by the key of their `ProviderTarget`. */

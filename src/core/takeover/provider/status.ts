@@ -1,6 +1,6 @@
 /** Builds the part of a package's status that is about its provider addresses. */
 import type { Ms } from '../../input.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import type { MembershipState } from '../../membership/state.js';
 import type { PackageStatus, ProviderAddressStatus, ProviderStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';

@@ -1,10 +1,10 @@
 /** Counts and resets the connections of a drain through the driver, runs the `onDrain` command and reports progress. */
 import type { Input, Ms } from '../../input.js';
-import { lastOutputLineAsErrorSuffix } from '../../journal.js';
-import { findPackage } from '../../lookup.js';
+import { lastOutputLineAsErrorSuffix } from '../../reporting/journal.js';
+import { findPackage } from '../../base/lookup.js';
 import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
-import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../relay.js';
-import { secretsInCommand } from '../../secret.js';
+import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../io/relay.js';
+import { secretsInCommand } from '../../configured/secret.js';
 import type { PackageStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { logEvent } from '../alarms.js';

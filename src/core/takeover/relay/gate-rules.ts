@@ -1,5 +1,5 @@
 /** Translates the relayed moves into the rules that the gate needs for them. */
-import type { GateRelay } from '../../relay.js';
+import type { GateRelay } from '../../io/relay.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { isJobServing, jobNeedsAddresses } from '../floating/job.js';

@@ -9,10 +9,10 @@
  * ends only with a reply, so a slow daemon or a lost heartbeat does not count as a lost frame.
  */
 import type { Input, Ms } from '../../input.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import { recordPathTestResult, relayPathKey, relayPathsOf } from '../../membership/moves/relay-paths.js';
 import { otherNodeNames, type MembershipState } from '../../membership/state.js';
-import { retainEntries } from '../../removed-names.js';
+import { retainEntries } from '../../configured/removed-names.js';
 import { PART_KIND } from '../../wire/part.js';
 import {
   ARRIVAL,

@@ -5,8 +5,8 @@
 import type { Input, Ms } from '../../input.js';
 import { compareVersions } from '../../membership/replication/cluster-state.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';
-import type { GateRelay } from '../../relay.js';
-import { retainEntries } from '../../removed-names.js';
+import type { GateRelay } from '../../io/relay.js';
+import { retainEntries } from '../../configured/removed-names.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';

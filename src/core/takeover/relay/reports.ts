@@ -1,6 +1,6 @@
 /** Sends this node's progress in relayed moves to the other nodes, and records theirs. */
 import type { Ms } from '../../input.js';
-import { packageIndex } from '../../lookup.js';
+import { packageIndex } from '../../base/lookup.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import { isRelayed, relayedMoves, type RelayedPlacement } from '../../membership/moves/relayed-move.js';
 import { otherNodeNames } from '../../membership/state.js';

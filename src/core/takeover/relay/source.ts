@@ -9,16 +9,16 @@
  *
  * Before the switch, the node can abandon the relay and release the package as in an ordinary move.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import { compareVersions } from '../../membership/replication/cluster-state.js';
 import type { RelayedPlacement } from '../../membership/moves/relayed-move.js';
 import type { Ms } from '../../input.js';
-import { findPackage } from '../../lookup.js';
+import { findPackage } from '../../base/lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
 import { placementReasons } from '../../membership/replication/reasons.js';
-import { RELAY_LINGER_MS } from '../../relay.js';
+import { RELAY_LINGER_MS } from '../../io/relay.js';
 import { logEvent } from '../alarms.js';
-import { forwardingMs } from '../../relay.js';
+import { forwardingMs } from '../../io/relay.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { mayPassGate } from '../floating/gate-request.js';

@@ -9,7 +9,7 @@ import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasFailedDad, IFA_F_TENTATIVE } from '../identity.js';
 import { primaryAndStandbyNics } from '../own-nets.js';
-import { isMovableAddress } from '../../movable-address.js';
+import { isMovableAddress } from '../../io/movable-address.js';
 import type { NetState } from './state.js';
 
 /**

@@ -12,14 +12,14 @@
  * interrupted, leave a failed interface, repair, learn.
  */
 import { failbackHeldUntil } from '../../health/interfaces/verdict.js';
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Input, Ms } from '../../input.js';
 import { isLinkProbeFrame } from '../../wire/link-probe.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../identity.js';
 import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';

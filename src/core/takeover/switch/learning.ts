@@ -4,7 +4,7 @@
  * addition is recorded at once. A removal is recorded only after a settle time, because a network manager may strip an
  * interface that lost its link before baton notices the loss.
  */
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { NodeNet, IpPrefix } from '../../../config/cluster.js';
 import { isMacvlanName } from '../../wire/macvlan.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Address, type Ms, type NicObservation, type Route } from '../../input.js';

@@ -6,7 +6,7 @@
  * the DHCP client has configured anything.
  */
 import type { IpPrefix, NodeNet } from '../../../config/cluster.js';
-import { isDeepEqual } from '../../equality.js';
+import { isDeepEqual } from '../../base/equality.js';
 import type { Address, NicObservation } from '../../input.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { TakeoverContext } from '../context.js';

@@ -6,14 +6,14 @@
  * Nothing else is decided for the network while the change is in progress, or until the affected interfaces have been
  * observed again.
  */
-import { nextHold } from '../../avoidance.js';
+import { nextHold } from '../../base/avoidance.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { isFromRouterAdvertisement, isCopiedRaRoute } from '../advertised-routes.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { enablePromoteSecondaries } from '../dependent-addresses.js';
 import { floatingAddresses } from '../floating-address.js';

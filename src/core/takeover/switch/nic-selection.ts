@@ -4,7 +4,7 @@
  * measured to be clean; or the primary interface is up again and takes them back. Verdicts such as split, one-way, isolated,
  * unproven and suspect never cause a move.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import { describeNicHealth, failbackHeldUntil } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
@@ -13,7 +13,7 @@ import type { NodeEnvironment } from '../../environment.js';
 import type { TakeoverContext } from '../context.js';
 import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import type { NetState } from './state.js';
-import { asSingleLine } from '../../journal.js';
+import { asSingleLine } from '../../reporting/journal.js';
 
 /**
  * The grace period after startup, as a multiple of the time that normal polling needs to detect a failure (`pollMs`

@@ -1,9 +1,9 @@
 /** Handles an operator's requests about interface failover: a manual switch to another interface, a lock, and an unlock. */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { Ms } from '../../input.js';
-import { isClusterRequest } from '../../request-fields.js';
+import { isClusterRequest } from '../../io/request-fields.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

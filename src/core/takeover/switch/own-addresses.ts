@@ -3,10 +3,10 @@
  * before baton adds them (RFC 5227 section 2.1), and raises an alarm if one stays missing or another host uses it.
  */
 import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
-import { isRoutedNet } from '../../routed.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import { ipFamily } from '../../wire/ip.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isOwnMac, parseAddressClaim } from '../claim.js';
@@ -15,7 +15,7 @@ import { onlyMonitors } from '../involvement.js';
 import { findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import { addressesOfNet, isLeftToHost, isSupplied, leaseInSubnet } from './leased-addresses.js';
 import type { NetState } from './state.js';
-import type { MissingAddress } from '../../alarm.js';
+import type { MissingAddress } from '../../reporting/alarm.js';
 
 const PROBES = 3;
 const PROBE_INTERVAL_MS: Ms = 100;

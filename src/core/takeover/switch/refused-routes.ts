@@ -8,7 +8,7 @@ import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { routeForNic } from '../advertised-routes.js';
-import { backOffDelayMs } from '../../back-off.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { canonicalRouteText } from '../identity.js';
 import type { NicConfig } from '../nic-config.js';

@@ -4,12 +4,12 @@
  * The repair is immediate, unless a network script may be running (host-scripts.ts). If the same thing keeps happening,
  * baton waits longer each time and raises an alarm.
  */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import { PACKAGE_ROUTE_PROTOCOL, type NicObservation, type Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { routeForNic } from '../advertised-routes.js';
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../back-off.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../former-address.js';
 import {

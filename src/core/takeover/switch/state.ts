@@ -1,5 +1,5 @@
 /** Defines the state of interface failover: what is known about each network of this node. The state is plain data. */
-import type { Cause } from '../../cause.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { Ms, NicObservation } from '../../input.js';
 import type { NicHealth } from '../../status.js';

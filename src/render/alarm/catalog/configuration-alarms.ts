@@ -1,6 +1,6 @@
 /** The catalog entries of the alarms about the configuration. */
 import { type AlarmEntries, advised } from '../entry.js';
-import type { AlarmFacts } from '../../../core/alarm.js';
+import type { AlarmFacts } from '../../../core/reporting/alarm.js';
 import { shellWord } from '../../../config/shell-quote.js';
 
 export const CONFIGURATION_ALARMS = {

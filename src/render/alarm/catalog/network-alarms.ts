@@ -7,7 +7,7 @@ import {
   describeSlowLink,
   describeSlowPath,
 } from '../../wording/link-alarms.js';
-import type { AlarmFacts, MissingAddress, AlarmPlace } from '../../../core/alarm.js';
+import type { AlarmFacts, MissingAddress, AlarmPlace } from '../../../core/reporting/alarm.js';
 import type { AlarmWords } from '../../../core/status.js';
 import { describeUnfitStandby } from '../../wording/status-details.js';
 

@@ -1,6 +1,6 @@
 /** The catalog entries of the alarms about nodes and heartbeats. */
 import { type AlarmEntries, advised } from '../entry.js';
-import type { AlarmFacts, AlarmPlace } from '../../../core/alarm.js';
+import type { AlarmFacts, AlarmPlace } from '../../../core/reporting/alarm.js';
 import type { AlarmWords } from '../../../core/status.js';
 
 export const NODE_ALARMS = {

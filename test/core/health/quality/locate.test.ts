@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { locateFaults } from '../../../../src/core/health/quality/locate.js';
 import { nodeOf, type Evidence, type Path } from '../../../../src/core/health/quality/suspects.js';
-import type { FaultPlace } from '../../../../src/core/link-status.js';
+import type { FaultPlace } from '../../../../src/core/reporting/link-status.js';
 import { SEED } from '../../../seed.js';
 
 const DUAL = ['h1/a', 'h1/b', 'h2/a', 'h2/b'];

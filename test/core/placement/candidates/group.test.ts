@@ -1,7 +1,7 @@
 /** Tests the placement constraints between packages: `dependsOn`, `excludes` and `capacity`. */
 import { describe, expect, test } from 'vitest';
 import { inDependencyOrder } from '../../../../src/core/placement/candidates/group.js';
-import { describeReasons } from '../../../../src/core/wording.js';
+import { describeReasons } from '../../../../src/core/reporting/wording.js';
 import { ENGLISH } from '../../../../src/render/wording/english.js';
 import {
   placementChangesFor,

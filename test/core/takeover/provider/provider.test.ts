@@ -4,7 +4,7 @@ import { parseCluster } from '../../../../src/config/parse.js';
 import type { Action } from '../../../../src/core/action.js';
 import type { HealthState } from '../../../../src/core/health/state.js';
 import type { AgentOutcome, Input } from '../../../../src/core/input.js';
-import { parseProviderAnswer } from '../../../../src/core/provider-command.js';
+import { parseProviderAnswer } from '../../../../src/core/io/provider-command.js';
 import { advanceProviderAddresses } from '../../../../src/core/takeover/provider/provider.js';
 import { initialProviderState } from '../../../../src/core/takeover/provider/state.js';
 import { initialTakeoverState } from '../../../../src/core/takeover/state.js';

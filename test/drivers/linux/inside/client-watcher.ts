@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { ClientWatcher } from '../../../../drivers/linux/clients/client-watcher.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
-import type { ProbeAction, ServicePort } from '../../../../src/core/probe-io.js';
+import type { ProbeAction, ServicePort } from '../../../../src/core/io/probe-io.js';
 
 export interface WatcherSetting {
   watch: Extract<ProbeAction, { kind: 'watch-clients' }>;

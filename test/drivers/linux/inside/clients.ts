@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import type { ServicePort } from '../../../../src/core/probe-io.js';
+import type { ServicePort } from '../../../../src/core/io/probe-io.js';
 
 export interface Client extends ServicePort {
   from: string;

@@ -10,7 +10,7 @@ import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-sess
 import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
 import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate-port.js';
 import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/thread-port.js';
-import type { DrainAction, GateRelay } from '../../../../src/core/relay.js';
+import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];
 

@@ -1,0 +1,118 @@
+/**
+ * Lists the reasons why the coordinator places a package on a node, or leaves it where it is. A cause exists only by
+ * having an entry here, and code that selects a class of causes reads a trait instead of listing them.
+ */
+import type { MoveOrder } from '../request.js';
+
+export interface CauseTraits {
+  /**
+   * A `planned` move results from an operator command, an orderly stop or the configuration file. A `for-another` move
+   * is made for the benefit of another package.
+   */
+  kind: 'planned' | 'for-another' | 'failure';
+  /** It can take a package from one node to another. */
+  isMove: boolean;
+  /**
+   * The limits on automatic moves that apply. Each level includes the ones above it.
+   * - `count`: the move counts toward `movesMax`.
+   * - `limit`: it is a failover, which `stopAfterMoves` can forbid.
+   * - `node`, `service`: it is delayed by the back-off for that kind of failure.
+   */
+  damping?: 'count' | 'limit' | 'node' | 'service';
+  /** It comes from an operator's command rather than from a node's observed state. */
+  isCommand?: true;
+  /** The package is stopped if it cannot go elsewhere. */
+  mustLeave?: true;
+  /**
+   * The worst destination that is better than staying, if it is not any usable node: a `healthy` one, or one that is healthy but
+   * `banned`.
+   */
+  accepts?: 'healthy' | 'banned';
+  /** If no node is healthy, they are retried in turn. By preference, two that always fail would keep a third from being tried. */
+  isRetriedInTurn?: true;
+  /** The move leaves a working node, and can therefore take its time. */
+  isRelayed?: true;
+  /** The move is undone if clients cannot reach the package afterwards. */
+  isReversible?: true;
+  /** The move waits for subscribed programs, which are warned with this order. */
+  order?: MoveOrder;
+  /** A package that does not run for this cause is kept from running by an operator. */
+  isHeld?: true;
+}
+
+export const PLACEMENT_CAUSES = {
+  operator: {
+    kind: 'planned',
+    isMove: true,
+    isCommand: true,
+    isRelayed: true,
+    isReversible: true,
+    order: 'package-move',
+  },
+  'node-halted': {
+    kind: 'planned',
+    isMove: true,
+    isCommand: true,
+    mustLeave: true,
+    isRelayed: true,
+    isReversible: true,
+    order: 'node-halt',
+  },
+  'node-removed': { kind: 'planned', isMove: true, isCommand: true, mustLeave: true },
+  'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop' },
+  'node-left': { kind: 'planned', isMove: true, damping: 'limit' },
+  failback: { kind: 'planned', isMove: true, damping: 'count', isRelayed: true, isReversible: true, order: 'failback' },
+  /** The package's node loses frames on a client network, and another node does not. */
+  'lossy-link': { kind: 'planned', isMove: true, isRelayed: true, isReversible: true },
+  /** An operator has locked the package or its node. */
+  locked: { kind: 'planned', isMove: true, mustLeave: true, isHeld: true },
+
+  follows: { kind: 'for-another', isMove: true, mustLeave: true },
+  /** The package moves away so that another package, which is down, can run on its node. */
+  'gives-way': { kind: 'for-another', isMove: true, damping: 'service', mustLeave: true },
+  /** The package moves so that the packages that depend on it can run too. */
+  rallies: { kind: 'for-another', isMove: true, damping: 'service' },
+
+  'node-lost': { kind: 'failure', isMove: true, damping: 'node' },
+  /** The node sends heartbeats, but does not answer the coordinator, which ends its lease. */
+  'no-answer': { kind: 'failure', isMove: true, damping: 'node' },
+  /** The node sends heartbeats, but cannot write to its disk, which ends its lease. */
+  'cannot-store': { kind: 'failure', isMove: true, damping: 'node' },
+  'net-down': { kind: 'failure', isMove: true, damping: 'node' },
+  /** The package's node keeps losing its lease. That is still better than a node on which the package has failed. */
+  'loses-lease': { kind: 'failure', isMove: true, damping: 'service', accepts: 'healthy' },
+  /** One of the package's health checks fails on its node and passes on another. */
+  'check-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
+  /** One of the package's programs failed to start, stop or keep running on its node. */
+  'program-failed': { kind: 'failure', isMove: true, damping: 'service', mustLeave: true, isRetriedInTurn: true },
+  'not-started': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned', isRetriedInTurn: true },
+  /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
+  'probe-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
+  'moved-back': { kind: 'failure', isMove: true },
+
+  'first-placement': { kind: 'planned', isMove: false },
+  'never-placed': { kind: 'planned', isMove: false },
+  settled: { kind: 'planned', isMove: false },
+  resumed: { kind: 'planned', isMove: false },
+  'cluster-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true },
+  'package-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true },
+  disabled: { kind: 'planned', isMove: false, isCommand: true },
+  /** The cluster is in maintenance after `baton cluster halt --keep-packages`, so the package stays where it is. */
+  kept: { kind: 'planned', isMove: false, isHeld: true },
+  'depends-on': { kind: 'for-another', isMove: false },
+  /** Some resource of the package is not confirmed to be stopped on its node. */
+  unclean: { kind: 'failure', isMove: false },
+} satisfies Record<string, CauseTraits>;
+
+export type PlacementCause = keyof typeof PLACEMENT_CAUSES;
+
+const UNKNOWN_CAUSE: CauseTraits = { kind: 'failure', isMove: true };
+
+/** Returns the traits of a cause. An unknown cause, from another version of baton, counts as a failure. */
+export function causeTraits(cause: string): CauseTraits {
+  return Object.hasOwn(PLACEMENT_CAUSES, cause) ? PLACEMENT_CAUSES[cause as PlacementCause] : UNKNOWN_CAUSE;
+}
+
+export function causesWhere(matches: (traits: CauseTraits) => boolean): PlacementCause[] {
+  return (Object.keys(PLACEMENT_CAUSES) as PlacementCause[]).filter((cause) => matches(PLACEMENT_CAUSES[cause]));
+}
