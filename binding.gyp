@@ -21,17 +21,17 @@
     {
       "target_name": "socket",
       "sources": [
-        "drivers/linux/socket.c",
-        "drivers/linux/socket-io.c",
-        "drivers/linux/timer.c",
-        "drivers/linux/courier.c",
-        "drivers/linux/crypto.c",
-        "drivers/linux/later.c",
-        "drivers/linux/spin.c",
-        "drivers/linux/syscalls.c",
-        "drivers/linux/disk.c",
-        "drivers/linux/line.c",
-        "drivers/linux/spawn.c"
+        "drivers/linux/native/socket.c",
+        "drivers/linux/native/socket-io.c",
+        "drivers/linux/native/timer.c",
+        "drivers/linux/native/courier.c",
+        "drivers/linux/native/crypto.c",
+        "drivers/linux/native/later.c",
+        "drivers/linux/native/spin.c",
+        "drivers/linux/native/syscalls.c",
+        "drivers/linux/native/disk.c",
+        "drivers/linux/native/line.c",
+        "drivers/linux/native/spawn.c"
       ],
       "cflags": ["-fvisibility=hidden"]
     },

@@ -14,7 +14,7 @@ const ENTRY_POINTS = {
   daemon: 'src/daemon/main.ts',
   reader: 'src/daemon/startup/reader-process.ts',
   engine: 'src/daemon/engine/engine.ts',
-  hands: 'drivers/linux/netlink-worker.ts',
+  hands: 'drivers/linux/host-network/netlink-worker.ts',
   serial: 'drivers/linux/serial/serial-thread.ts',
   'tie-breaker': 'src/daemon/tie-breaker/main.ts',
   http: 'src/companion/console/http/main.ts',

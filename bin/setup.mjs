@@ -349,7 +349,7 @@ function stampMatches(stamp, digest) {
 // ── native addons ───────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOCKET = 'build/Release/socket.node';
-const SOCKET_SOURCES = ['drivers/linux', 'drivers/keeper']
+const SOCKET_SOURCES = ['drivers/linux/native', 'drivers/keeper']
   .flatMap((folder) => [...filesBelow(from(folder))])
   .filter((path) => /\.[ch]$/.test(path))
   .concat(from('binding.gyp'));
@@ -371,7 +371,7 @@ function addonsAreBuilt() {
 }
 
 function buildAddons() {
-  if (!existsSync(from('drivers/linux/socket.c')) || addonsAreBuilt()) return false;
+  if (!existsSync(from('drivers/linux/native/socket.c')) || addonsAreBuilt()) return false;
   say('Building the native addons (node-gyp) ...');
   // Debian installs node-gyp next to npm instead of inside it.
   const places = ['node_modules', '..'].map((it) => join(dirname(dirname(npmCli())), it, 'node-gyp/bin/node-gyp.js'));

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parseMetadata } from '../drivers/agent/metadata.js';
-import { readDurableState } from '../drivers/linux/state-store.js';
+import { readDurableState } from '../drivers/linux/storage/state-store.js';
 import { createRemoteShell } from '../src/cli/remote-shell.js';
 import { parseKeepalivedFile } from '../src/cli/setup/keepalived/syntax.js';
 import { parseClusterFile, readClusterFile } from '../src/config/parse.js';

@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 TESTS=(
-  test/drivers/linux/{crypto,socket-kernel,carrier-kernel,heartbeat-sockets-kernel,serial-kernel}.test.ts
+  test/drivers/linux/{native/crypto,native/socket-kernel,interfaces/carrier-kernel,sockets/heartbeat-sockets-kernel,serial-kernel}.test.ts
   test/drivers/agent/{launcher,runner,check-runner}.test.ts
   test/drivers/keeper/keeper-kernel.test.ts
   test/drivers/arbiter/disk-kernel.test.ts

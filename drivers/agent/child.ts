@@ -4,8 +4,8 @@
  */
 import { closeSync, readSync } from 'node:fs';
 import type { AgentOutcome } from '../../src/core/input.js';
-import { unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../linux/line.js';
-import { discardOutput, reapChildProcess, spawn } from '../linux/spawn.js';
+import { unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../linux/native/line.js';
+import { discardOutput, reapChildProcess, spawn } from '../linux/native/spawn.js';
 import { signalName } from './signal.js';
 
 /** The read buffer is as large as a pipe's capacity, so that a single read empties the pipe. */

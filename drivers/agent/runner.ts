@@ -5,7 +5,7 @@
  */
 import type { Ms } from '../../src/core/input.js';
 import type { AgentOutcome } from '../../src/core/input.js';
-import { monotonicMs } from '../linux/wake-timer.js';
+import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from './user.js';

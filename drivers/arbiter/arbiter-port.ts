@@ -7,7 +7,7 @@
 import type { Action } from '../../src/core/action.js';
 import type { Arbiter } from '../../src/config/cluster.js';
 import type { Input } from '../../src/core/input.js';
-import type { ThreadPort } from '../linux/thread-port.js';
+import type { ThreadPort } from '../linux/runtime/thread-port.js';
 
 export type ArbiterAction = Extract<Action, { kind: 'ask-arbiter' }>;
 export type ArbiterInput = Extract<Input, { kind: 'arbiter-answered' }>;

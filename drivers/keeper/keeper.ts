@@ -13,7 +13,7 @@ import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';
 import type { ServiceWatch } from '../agent/service-watch.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from '../agent/user.js';
-import { monotonicMs } from '../linux/wake-timer.js';
+import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import { connectKeeper, type KeeperConnection } from './connection.js';
 import { deviceReleaseCheckCommand, findMountedDevice, programMount } from './mounts.js';
 import {

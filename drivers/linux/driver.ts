@@ -20,17 +20,21 @@ import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
 import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
 import type { ArbiterRequestChannel, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';
-import type { HeartbeatAddress } from './heartbeat-sockets.js';
-import { drainWithoutGate, type GateAction, type FirewallGateChannel, type GateInput } from './gate-port.js';
-import { isFileWriteSupersededByNext, type NetlinkWorkerPort, type NetlinkWorkerInput } from './netlink-worker-port.js';
-import { enableRealTimeScheduling } from './priority.js';
-import { isAnyDescriptorReady, pauseWhenSpinning } from './syscalls.js';
-import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial-port.js';
-import { type StateWriteCompletedInput, StateStore } from './state-store.js';
-import { monotonicMs, WakeTimer } from './wake-timer.js';
+import type { HeartbeatAddress } from './sockets/heartbeat-sockets.js';
+import { drainWithoutGate, type GateAction, type FirewallGateChannel, type GateInput } from './gate/gate-port.js';
+import {
+  isFileWriteSupersededByNext,
+  type NetlinkWorkerPort,
+  type NetlinkWorkerInput,
+} from './host-network/netlink-worker-port.js';
+import { enableRealTimeScheduling } from './runtime/priority.js';
+import { isAnyDescriptorReady, pauseWhenSpinning } from './native/syscalls.js';
+import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial/serial-port.js';
+import { type StateWriteCompletedInput, StateStore } from './storage/state-store.js';
+import { monotonicMs, WakeTimer } from './runtime/wake-timer.js';
 import type { ProbeInput } from '../../src/core/io/probe-io.js';
 import { ClientWatcher } from './clients/client-watcher.js';
-import { NetworkIo, type NetworkIoConfig } from './network-io.js';
+import { NetworkIo, type NetworkIoConfig } from './sockets/network-io.js';
 
 export type DaemonHandledAction =
   | Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'store-leased' | 'exit' }>

@@ -2,7 +2,7 @@
  * Tracks alarms about the daemon's own files and port, which the state machine does not know about. They are reported
  * like the state machine's alarms.
  */
-import { monotonicMs } from '../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 
 import type { Alarm, JournalEntry } from '../core/status.js';
 import type { AlarmFacts, DaemonAlarm } from '../core/reporting/alarm.js';

@@ -7,19 +7,19 @@
  *     ├─ short-lived process ── validates a configuration that is to be applied   (config-file-coordinator.ts, config-text-check.ts)
  *     ├─ companion process ── web console, metrics, notifications, drills, copies; if configured   (companion.ts)
  *     └─ engine ── state machine, packet and heartbeat sockets, timer, counters, state store, gate   (engine.ts)
- *          ├─ netlink worker ── rtnetlink, sysctls, run directory records   (drivers/linux/netlink-worker.ts)
- *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/courier.c)
+ *          ├─ netlink worker ── rtnetlink, sysctls, run directory records   (drivers/linux/host-network/netlink-worker.ts)
+ *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/native/courier.c)
  *          └─ serial ── only if there is a serial line                      (drivers/linux/serial)
  */
 import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { raiseProcessPriority } from '../../drivers/linux/priority.js';
-import { keepCodeInMemory } from '../../drivers/linux/resident-code.js';
-import { replaceProcess } from '../../drivers/linux/spawn.js';
-import { makeMallocReleaseFreedMemory } from '../../drivers/linux/syscalls.js';
-import { monotonicMs } from '../../drivers/linux/wake-timer.js';
+import { raiseProcessPriority } from '../../drivers/linux/runtime/priority.js';
+import { keepCodeInMemory } from '../../drivers/linux/runtime/resident-code.js';
+import { replaceProcess } from '../../drivers/linux/native/spawn.js';
+import { makeMallocReleaseFreedMemory } from '../../drivers/linux/native/syscalls.js';
+import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';

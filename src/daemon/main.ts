@@ -4,7 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { keeperExecutablePath } from '../../drivers/keeper/unit.js';
-import { replaceProcess } from '../../drivers/linux/spawn.js';
+import { replaceProcess } from '../../drivers/linux/native/spawn.js';
 import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import { runDaemon } from './batond.js';
 import { resolvePathOption } from '../host/default-paths.js';

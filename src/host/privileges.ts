@@ -3,10 +3,10 @@
  * than the host's root. An error prevents batond from starting. With a warning it runs, but less reliably.
  */
 import { accessSync, constants, readFileSync } from 'node:fs';
-import { canUseRealTimeScheduling } from '../../drivers/linux/priority.js';
-import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/socket.js';
-import { setSocketBufferSize } from '../../drivers/linux/socket-buffer.js';
-import { readNicSysctls } from '../../drivers/linux/sysctl.js';
+import { canUseRealTimeScheduling } from '../../drivers/linux/runtime/priority.js';
+import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/native/socket.js';
+import { setSocketBufferSize } from '../../drivers/linux/sockets/socket-buffer.js';
+import { readNicSysctls } from '../../drivers/linux/host-network/sysctl.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { TIMING_PROFILES } from '../config/timing.js';
 import { needsSysctls } from '../core/takeover/involvement.js';

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodePortKey } from '../../drivers/linux/clients/port-key.js';
 import { GateTableWriter } from '../../drivers/linux/gate/gatekeeper.js';
-import { monotonicMs } from '../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 
 export interface GateWriterOptions {
   addresses: string[];

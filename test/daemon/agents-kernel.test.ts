@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parseMetadata } from '../../drivers/agent/metadata.js';
-import { Watchdog } from '../../drivers/linux/watchdog.js';
+import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../../src/host/prerequisites.js';
 import { checkPackagePrograms } from '../../src/host/programs/program-readiness.js';

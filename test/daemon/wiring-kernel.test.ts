@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseArbiterRecord } from '../../drivers/arbiter/record.js';
-import { readDurableState } from '../../drivers/linux/state-store.js';
+import { readDurableState } from '../../drivers/linux/storage/state-store.js';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { labDirectory } from '../../drivers/namespaces/names.js';
 import { parseScenario } from '../../src/simulation/load.js';

@@ -3,7 +3,7 @@
  * medium (O_DSYNC). Any call may block indefinitely if the disk hangs.
  */
 import { closeSync, constants, fstatSync, openSync, readSync, statSync, writeSync, type Stats } from 'node:fs';
-import { allocateAlignedBuffer, readBlockDeviceSizes, lockFileByteRange } from '../../linux/disk.js';
+import { allocateAlignedBuffer, readBlockDeviceSizes, lockFileByteRange } from '../../linux/native/disk.js';
 import { BLOCK_BYTES, roundUpToBlocks } from './layout.js';
 
 /** A disk error whose message is meant for the operator and includes the path. */

@@ -5,7 +5,7 @@
  */
 import { readSync, writeSync } from 'node:fs';
 import type { DiskRequest } from '../../../src/core/membership/arbiter/arbiter-record.js';
-import { setThreadName } from '../../linux/syscalls.js';
+import { setThreadName } from '../../linux/native/syscalls.js';
 import { ArbiterDiskSet } from './disks.js';
 
 /** The first line that batond sends to the I/O process. */

@@ -11,7 +11,7 @@ import {
   type ProbeInput,
   type ServicePort,
 } from '../../../src/core/io/probe-io.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { isListening, readListeners, type Listeners } from './listeners.js';
 import { decodePortKey, encodePortKey, type PortKey } from './port-key.js';
 import type { ClientRulePort } from './rule-writer.js';

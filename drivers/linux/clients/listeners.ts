@@ -9,7 +9,7 @@ import { writeU32 } from '../netlink/host-order.js';
 import { attributeMap, decodeMessages, encodeMessage, NLM_F_DUMP, NLM_F_REQUEST } from '../netlink/message.js';
 import { encodeSocketFilter, FIELD, isIpv4Mapped, NETLINK_SOCK_DIAG } from '../netlink/sock-diag.js';
 import { withThreadedSession, type AskKernel } from '../netlink/threaded-session.js';
-import { AF } from '../socket.js';
+import { AF } from '../native/socket.js';
 import { IP_PROTOCOL } from './port-key.js';
 
 type Protocol = ServicePort['protocol'];

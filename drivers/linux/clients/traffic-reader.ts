@@ -9,7 +9,7 @@ import { INET_GATE_TABLE } from '../gate/rules.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import type { PortKey } from './port-key.js';
 import { clientsName, COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';
 

@@ -1,7 +1,7 @@
 /** Remembers the flows that one drain has seen, and turns each listing into the result for the state machine. */
 import type { Ms } from '../../../src/core/input.js';
 import type { ConnectionsCounted, DrainAction } from '../../../src/core/io/relay.js';
-import { addressKeyOf } from '../connection-key.js';
+import { addressKeyOf } from '../connections/connection-key.js';
 import { localPortIn, remoteAddressIn, type FlowKey } from './drain-flows.js';
 import { UDP_IDLE_MS } from './relay-decisions.js';
 

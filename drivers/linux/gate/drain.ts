@@ -6,12 +6,12 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Ms } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
-import { addressKeyOf } from '../connection-key.js';
-import { hasIpvsService } from '../ipvs.js';
+import { addressKeyOf } from '../connections/connection-key.js';
+import { hasIpvsService } from '../connections/ipvs.js';
 import { countTrackedFlows, isTrackingUnreadable } from '../netlink/conntrack.js';
 import { addElements, deleteElements, ELEMENTS_MAX, type NftMessage, type NftTable } from '../netlink/nftables.js';
 import { destroyTcpConnections, listTcpConnections } from '../netlink/sock-diag.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { localAddressIn, scanTcpFlows, type FlowKey } from './drain-flows.js';
 import { DrainProgress, type DrainResult } from './drain-progress.js';
 import { findUdpUse } from './drain-udp.js';

@@ -12,12 +12,12 @@ import {
   type GateTransaction,
 } from '../../gate-write.js';
 import { ClientRuleWriter } from '../clients/rule-writer.js';
-import type { GateConfig } from '../gate-port.js';
+import type { GateConfig } from './gate-port.js';
 import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import { NetlinkError } from '../netlink/message.js';
 import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type NftMessage } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import type { GateConfigLists } from './hook-rules.js';
 import {
   describeMissingTables,

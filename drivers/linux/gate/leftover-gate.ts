@@ -11,11 +11,11 @@ import {
   type FirewallGateChannel,
   type GateInput,
   type GateConfigUpdate,
-} from '../gate-port.js';
+} from './gate-port.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import { deleteTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { GATE_THREAD_NAME } from './gatekeeper.js';
 import { tableExists } from './inspection.js';
 import { RELAY_TABLE } from './relay-rules.js';

@@ -4,7 +4,7 @@
  * the cost does not depend on the number of addresses.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { randomBytes } from '../crypto.js';
+import { randomBytes } from '../native/crypto.js';
 import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';
 import { addElements, deleteElements, flushSet, type NftMessage, type NftSetElement } from '../netlink/nftables.js';
 import { RELAY_TABLE } from './relay-rules.js';

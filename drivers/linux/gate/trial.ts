@@ -3,9 +3,9 @@
  * writes a lease and the rules of a relayed move, and prints a `GateTrialResult` as JSON.
  */
 import { json } from 'node:stream/consumers';
-import type { GateConfig } from '../gate-port.js';
+import type { GateConfig } from './gate-port.js';
 import { NftTransactionError } from '../netlink/batch.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { GateTableWriter } from './gatekeeper.js';
 
 /** `gate` and `relays` are the reasons for a refusal, or null. */

@@ -8,13 +8,13 @@ import type { DeviceReading, LinkReading, LinksReadInput } from '../../../src/co
 import { ETHERTYPE_LLDP, NEAREST_BRIDGE_MAC } from '../../../src/core/wire/lldp.js';
 import { MAC_LENGTH, writeMac } from '../../../src/core/wire/mac.js';
 import { isMacvlanName } from '../../../src/core/wire/macvlan.js';
-import type { LinkTable } from '../link-table.js';
+import type { LinkTable } from '../host-network/link-table.js';
 import { decodeStats, encodeStatsRequest, RTM_GETSTATS, type LinkCounters } from '../netlink/link-stats.js';
 import { decodeLink, RTM_DELLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';
 import { NetlinkError, type NetlinkMessage } from '../netlink/message.js';
 import type { RtnetlinkSession } from '../netlink/session.js';
-import { PacketSocket } from '../packet-socket.js';
-import { monotonicMs } from '../wake-timer.js';
+import { PacketSocket } from '../sockets/packet-socket.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { readLinkMode, type LinkMode } from './link-mode.js';
 import { LldpNeighbors } from './lldp-neighbors.js';
 

@@ -5,8 +5,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
-import { localAddressKey, type ConnectionKey } from '../connection-key.js';
-import { AF } from '../socket.js';
+import { localAddressKey, type ConnectionKey } from '../connections/connection-key.js';
+import { AF } from '../native/socket.js';
 import { readU16, readU32 } from './host-order.js';
 import {
   attribute,

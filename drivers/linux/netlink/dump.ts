@@ -1,6 +1,6 @@
 /** Collects the kernel's replies to one netlink dump request. */
 import type { Ms } from '../../../src/core/input.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import {
   decodeNetlinkError,
   NetlinkError,

@@ -4,7 +4,7 @@ import { DumpCollector, throwUnlessRetryable } from './dump.js';
 import { decodeMessages, encodeMessage, NLM_F_DUMP, NLM_F_REQUEST } from './message.js';
 import { NETLINK_REPLY_TIMEOUT_MS } from './session.js';
 import { withThreadedSession } from './threaded-session.js';
-import { monotonicMs } from '../wake-timer.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 
 const NETLINK_ROUTE = 0;
 /** An empty struct ifaddrmsg selects every family and interface. */

@@ -4,8 +4,8 @@
  * notices nothing.
  */
 import { ipBytes } from '../../../src/core/wire/ip.js';
-import { ReceiveBatch } from '../receive-batch.js';
-import { AF, IS_LITTLE_ENDIAN } from '../socket.js';
+import { ReceiveBatch } from '../sockets/receive-batch.js';
+import { AF, IS_LITTLE_ENDIAN } from '../native/socket.js';
 import { writeU32 } from './host-order.js';
 import { encodeMessage, NLM_F_REQUEST } from './message.js';
 import { openNetlinkSocket } from './session.js';

@@ -4,9 +4,9 @@
  * another task holds the rtnl lock.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { ReceiveBatch } from '../receive-batch.js';
-import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
-import { monotonicMs } from '../wake-timer.js';
+import { ReceiveBatch } from '../sockets/receive-batch.js';
+import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { DumpCollector, NetlinkInterruptedError, throwUnlessRetryable } from './dump.js';
 import {
   decodeMessages,

@@ -3,8 +3,8 @@
  * its whole table of connections for each listing. The caller's event loop only decodes the replies, 64 KiB at a time.
  */
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
-import { KEY_BYTES, type ConnectionKey } from '../connection-key.js';
-import { AF } from '../socket.js';
+import { KEY_BYTES, type ConnectionKey } from '../connections/connection-key.js';
+import { AF } from '../native/socket.js';
 import { readU16, readU32, writeU16, writeU32 } from './host-order.js';
 import {
   attribute,

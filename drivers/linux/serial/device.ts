@@ -3,7 +3,7 @@
  * used.
  */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
-import { lockSerialLine, configureSerialLine } from '../line.js';
+import { lockSerialLine, configureSerialLine } from '../native/line.js';
 
 /** The error for a serial device that cannot be used. */
 export class SerialDeviceError extends Error {}

@@ -1,7 +1,7 @@
 /**
  * Sends echo requests through the npm package raw-socket. The package always uses the main thread's event loop, and
  * crashes the process if another thread opens it. Use it only in commands, never in the engine thread, which has its
- * own socket (drivers/linux/echo.ts).
+ * own socket (drivers/linux/sockets/echo.ts).
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -6,9 +6,9 @@
  *   old node       StaleSockets ───┴──▶ ListTransport ───┘
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { remoteAddressOf, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
-import { tickle, type TickleResult } from '../../../drivers/linux/tickle.js';
-import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import { remoteAddressOf, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
+import { tickle, type TickleResult } from '../../../drivers/linux/connections/tickle.js';
+import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterState } from '../../core/membership/replication/cluster-state.js';

@@ -2,10 +2,10 @@
  * Keeps the other nodes' copies of this node's connection lists current. The pause between two listings grows with
  * their cost, so a short list is fresh and a long one takes a bounded share of a core.
  */
-import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
-import { hasIpvsService } from '../../../drivers/linux/ipvs.js';
+import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
+import { hasIpvsService } from '../../../drivers/linux/connections/ipvs.js';
 import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
-import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/tcp-counters.js';
+import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/connections/tcp-counters.js';
 import type { Ms } from '../../core/input.js';
 import type { ResetPackage } from './reset-conditions.js';
 import { forEachInTurns } from './in-turns.js';

@@ -2,7 +2,7 @@
  * Decides what this node must do about a package's TCP connections. The decisions depend only on the current state, not
  * on the events that led to it, so they also hold after a hang, a partition or a restart of the daemon.
  */
-import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
+import { addressKeyOf } from '../../../drivers/linux/connections/connection-key.js';
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import { compareVersions, type Placement } from '../../core/membership/replication/cluster-state.js';

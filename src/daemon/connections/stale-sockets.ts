@@ -2,7 +2,7 @@
  * Deals with the sockets and connection tracking entries that a package leaves behind on this node: it sends their final
  * list, and destroys them.
  */
-import type { ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import type { ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import {
   countTrackedFlows,
   deleteTrackedFlows,

@@ -2,8 +2,8 @@
  * Tickles the connections in the lists of packages that this node has taken over. Each page is tickled in several
  * rounds, and a page that arrives late gets its own rounds.
  */
-import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
-import type { TickleResult } from '../../../drivers/linux/tickle.js';
+import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
+import type { TickleResult } from '../../../drivers/linux/connections/tickle.js';
 import type { Ms } from '../../core/input.js';
 import type { ResetPackage, TicklePhase } from './reset-conditions.js';
 import { decodeEntries } from './list-datagram.js';

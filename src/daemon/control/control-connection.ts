@@ -1,7 +1,7 @@
 /** Reads the requests of one client and writes the responses, within the client's roles and quota. */
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { PeerCredentials } from '../../../drivers/linux/peer-credentials.js';
+import type { PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
 import { LineSplitter } from '../../client/lines.js';
 import type { ControlAnswer, ControlRequest } from '../../client/protocol.js';
 import { parseControlLine, requestIdAtStart } from './control-request.js';

@@ -6,7 +6,7 @@ import { chmodSync, chownSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/peer-credentials.js';
+import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../client/document.js';
 import type { LinkHistory, LinkHistoryQuery } from '../../client/link-history.js';
 import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';

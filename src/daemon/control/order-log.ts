@@ -1,6 +1,6 @@
 /** Records in the event log who gave an order. */
 import { readFileSync } from 'node:fs';
-import type { PeerCredentials } from '../../../drivers/linux/peer-credentials.js';
+import type { PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
 import { authorOf, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';
 

@@ -4,12 +4,15 @@
  * needs them.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import type { GateConfig, FirewallGateChannel } from '../../../drivers/linux/gate-port.js';
+import type { GateConfig, FirewallGateChannel } from '../../../drivers/linux/gate/gate-port.js';
 import { LeftoverGateRemover } from '../../../drivers/linux/gate/leftover-gate.js';
 import { Gate } from '../../../drivers/linux/gate/gate.js';
-import type { NetlinkWorkerConfig, NetlinkWorkerPort } from '../../../drivers/linux/netlink-worker-port.js';
-import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial-port.js';
-import { WorkerPort } from '../../../drivers/linux/thread-port.js';
+import type {
+  NetlinkWorkerConfig,
+  NetlinkWorkerPort,
+} from '../../../drivers/linux/host-network/netlink-worker-port.js';
+import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial/serial-port.js';
+import { WorkerPort } from '../../../drivers/linux/runtime/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import {

@@ -3,7 +3,7 @@ import type bunyan from 'bunyan';
 import type { Worker } from 'node:worker_threads';
 import type { AgentAction } from '../../../drivers/agent/agent-port.js';
 import type { ArbiterAction } from '../../../drivers/arbiter/arbiter-port.js';
-import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import type { ConfigFileAction } from '../../core/action.js';
 import type { DaemonStatus } from '../../client/document.js';

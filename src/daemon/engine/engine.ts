@@ -6,9 +6,9 @@
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { AgentChannelInput } from '../../../drivers/agent/agent-port.js';
 import type { ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
-import { heartbeatAddresses } from '../../../drivers/linux/heartbeat-sockets.js';
+import { heartbeatAddresses } from '../../../drivers/linux/sockets/heartbeat-sockets.js';
 import { LinuxDriver, type DaemonHandledAction, type LinuxDriverConfig } from '../../../drivers/linux/driver.js';
-import { setThreadName } from '../../../drivers/linux/syscalls.js';
+import { setThreadName } from '../../../drivers/linux/native/syscalls.js';
 import { createCipher } from '../../../drivers/cipher.js';
 import { Keyring } from '../../../drivers/keyring.js';
 import { createFrameHmac } from '../../../drivers/frame-hmac.js';

@@ -3,7 +3,7 @@
  * heartbeats, so it sees a floating address arrive without knowing why. It therefore simulates both usual causes with
  * `baton what-if` in a separate process.
  */
-import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';

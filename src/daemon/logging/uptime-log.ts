@@ -4,7 +4,7 @@
  */
 import { statSync, utimes } from 'node:fs';
 import { join } from 'node:path';
-import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import type { JournalLine } from '../../client/document.js';
 import {
   UPTIME_FILE_NAME,

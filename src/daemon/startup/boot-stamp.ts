@@ -5,8 +5,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM_RECORDS_FOLDER } from '../../../drivers/keeper/records.js';
-import { NETWORK_RECORD_FILES } from '../../../drivers/linux/run-directory.js';
-import { AF, openSocket, SO, SOCK, SOL } from '../../../drivers/linux/socket.js';
+import { NETWORK_RECORD_FILES } from '../../../drivers/linux/storage/run-directory.js';
+import { AF, openSocket, SO, SOCK, SOL } from '../../../drivers/linux/native/socket.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { readFileOrNull } from '../../host/host-files.js';

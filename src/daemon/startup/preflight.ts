@@ -25,7 +25,7 @@ import { findOwnNode } from '../../host/own-node.js';
 import { checkProcessPrivileges } from '../../host/privileges.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
-import { STATE_FILE } from '../../../drivers/linux/state-store.js';
+import { STATE_FILE } from '../../../drivers/linux/storage/state-store.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';
 import { RevisionStore } from '../revisions/revision-store.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';

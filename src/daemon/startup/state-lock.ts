@@ -1,7 +1,7 @@
 /** Makes sure that only one daemon uses a state directory. */
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockFileByteRange } from '../../../drivers/linux/disk.js';
+import { lockFileByteRange } from '../../../drivers/linux/native/disk.js';
 import { anotherBatondError, unusableDirectoryError } from '../../host/startup-error.js';
 
 /**

@@ -23,8 +23,8 @@ export async function serveUntilStopped(options: TieBreakerOptions): Promise<voi
 /** The tie-breaker gets no real-time priority, because anyone who reaches its port can keep it busy. */
 async function protectFromLoad(): Promise<void> {
   try {
-    (await import('../../../drivers/linux/priority.js')).raiseProcessPriority();
-    (await import('../../../drivers/linux/resident-code.js')).keepCodeInMemory();
+    (await import('../../../drivers/linux/runtime/priority.js')).raiseProcessPriority();
+    (await import('../../../drivers/linux/runtime/resident-code.js')).keepCodeInMemory();
   } catch {
     // The tie-breaker also works without the native module and without /proc.
   }

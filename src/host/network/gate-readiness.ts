@@ -1,7 +1,7 @@
 /** Loads the gate's real rules in a scratch network namespace, to find out whether this kernel accepts them. */
 import { fileURLToPath } from 'node:url';
 import { runTool } from '../../../drivers/host-tool.js';
-import type { GateConfig } from '../../../drivers/linux/gate-port.js';
+import type { GateConfig } from '../../../drivers/linux/gate/gate-port.js';
 import type { GateTrialResult } from '../../../drivers/linux/gate/trial.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';

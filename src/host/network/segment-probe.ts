@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PacketSocket } from '../../../drivers/linux/packet-socket.js';
-import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/socket.js';
+import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
+import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
 import { encodeEthernet, ETHERNET_HEADER_LENGTH } from '../../core/wire/ethernet.js';
 import type { HostNic } from '../host.js';
 

@@ -4,7 +4,7 @@
  */
 import { realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog-traits.js';
+import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog/watchdog-traits.js';
 import type { Package } from '../../config/cluster.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { detectConfinement } from '../container.js';

@@ -1,5 +1,5 @@
 /** Builds connection keys for tests. */
-import { addressKeyOf, type ConnectionKey } from '../../../drivers/linux/connection-key.js';
+import { addressKeyOf, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 
 /** Returns the n-th of up to 2^32 different connections to port 80 of `local`. */
 export function nthKey(n: number, local = '10.77.0.100'): ConnectionKey {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { addressKeyOf } from '../../../drivers/linux/connection-key.js';
+import { addressKeyOf } from '../../../drivers/linux/connections/connection-key.js';
 import type { ResetPackage, TicklePhase } from '../../../src/daemon/connections/reset-conditions.js';
 import { PagedList } from '../../../src/daemon/connections/paged-list.js';
 import { ReceivedLists } from '../../../src/daemon/connections/received-lists.js';

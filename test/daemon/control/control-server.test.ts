@@ -18,7 +18,7 @@ import {
 import { emptyNodeStatus } from '../../cli/bare-status.js';
 
 const peers = vi.hoisted((): object[] => []);
-vi.mock('../../../drivers/linux/peer-credentials.js', () => ({ readPeerCredentials: () => peers.shift() }));
+vi.mock('../../../drivers/linux/sockets/peer-credentials.js', () => ({ readPeerCredentials: () => peers.shift() }));
 
 const OWN_GID = process.getgid!();
 const USERS = {

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ReceiveBatch } from '../../../drivers/linux/receive-batch.js';
-import { AF, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/socket.js';
+import { ReceiveBatch } from '../../../drivers/linux/sockets/receive-batch.js';
+import { AF, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/native/socket.js';
 import { startSystemdWatchdog, notifySystemd } from '../../../src/daemon/startup/systemd-notify.js';
 
 let folder: string;

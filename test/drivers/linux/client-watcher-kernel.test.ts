@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TIMEOUT_MS as SET_TIMEOUT_MS } from '../../../drivers/linux/clients/rules.js';
-import type { GateInput } from '../../../drivers/linux/gate-port.js';
+import type { GateInput } from '../../../drivers/linux/gate/gate-port.js';
 import type { PortReading, ProbeInput, ServicePort } from '../../../src/core/io/probe-io.js';
 import { asRoot, Namespace } from './inside.js';
 import type { WatcherSetting } from './inside/client-watcher.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { WakeLatenessStats } from '../../../drivers/linux/wake-timer.js';
+import { WakeLatenessStats } from '../../../drivers/linux/runtime/wake-timer.js';
 import type * as cases from './inside/driver.js';
 import { asRoot, Namespace } from './inside.js';
 

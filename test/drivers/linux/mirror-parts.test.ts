@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Neighbour, Route } from '../../../src/core/input.js';
-import { LinkTable } from '../../../drivers/linux/link-table.js';
+import { LinkTable } from '../../../drivers/linux/host-network/link-table.js';
 import type { Link } from '../../../drivers/linux/netlink/link.js';
-import { parseMulticastGroups } from '../../../drivers/linux/multicast.js';
-import { NeighborCache } from '../../../drivers/linux/neighbour-view.js';
-import { readRunDirectoryFiles, writeRunDirectoryFiles } from '../../../drivers/linux/run-directory.js';
-import { isWritableSysctl } from '../../../drivers/linux/sysctl.js';
+import { parseMulticastGroups } from '../../../drivers/linux/host-network/multicast.js';
+import { NeighborCache } from '../../../drivers/linux/host-network/neighbour-view.js';
+import { readRunDirectoryFiles, writeRunDirectoryFiles } from '../../../drivers/linux/storage/run-directory.js';
+import { isWritableSysctl } from '../../../drivers/linux/host-network/sysctl.js';
 
 const link = (ifindex: number, name: string, more: Partial<Link> = {}): Link => ({
   ifindex,

@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { EmulatedSerialLine } from '../../../drivers/namespaces/serial-line.js';
 import { type SerialDeviceError, openSerialDevice } from '../../../drivers/linux/serial/device.js';
 import { SerialLine } from '../../../drivers/linux/serial/line.js';
-import type { SerialThreadEvent } from '../../../drivers/linux/serial-port.js';
+import type { SerialThreadEvent } from '../../../drivers/linux/serial/serial-port.js';
 import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 
 let folder: string;

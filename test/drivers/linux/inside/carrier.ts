@@ -1,8 +1,8 @@
 /** Test cases that carrier-kernel.test.ts runs inside a network namespace. */
 import { readFileSync } from 'node:fs';
-import { CarrierPoller } from '../../../../drivers/linux/carrier.js';
-import { CounterReader } from '../../../../drivers/linux/counters.js';
-import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { CarrierPoller } from '../../../../drivers/linux/interfaces/carrier.js';
+import { CounterReader } from '../../../../drivers/linux/interfaces/counters.js';
+import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { readIfindex, ip, sleep, until } from './kernel.js';
 
 type CarrierReport = [nic: string, state: string];

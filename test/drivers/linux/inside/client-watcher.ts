@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import { ClientWatcher } from '../../../../drivers/linux/clients/client-watcher.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
-import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
+import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
 import type { ProbeAction, ServicePort } from '../../../../src/core/io/probe-io.js';
 
 export interface WatcherSetting {

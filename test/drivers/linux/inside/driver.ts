@@ -7,9 +7,12 @@ import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import type { Input, NicObservation } from '../../../../src/core/input.js';
 import type { ArbiterAction, ArbiterInput } from '../../../../drivers/arbiter/arbiter-port.js';
 import { LinuxDriver, type LinuxDriverOptions } from '../../../../drivers/linux/driver.js';
-import type { GateAction, GateInput } from '../../../../drivers/linux/gate-port.js';
-import type { ThreadPort } from '../../../../drivers/linux/thread-port.js';
-import type { NetlinkWorkerAction, NetlinkWorkerInput } from '../../../../drivers/linux/netlink-worker-port.js';
+import type { GateAction, GateInput } from '../../../../drivers/linux/gate/gate-port.js';
+import type { ThreadPort } from '../../../../drivers/linux/runtime/thread-port.js';
+import type {
+  NetlinkWorkerAction,
+  NetlinkWorkerInput,
+} from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { ip, readIfindex, sleep, until } from './kernel.js';
 
 const numberedFrame = (number: number): Uint8Array =>

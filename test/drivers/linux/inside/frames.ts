@@ -4,10 +4,10 @@ import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousArpRequest } from
 import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
 import { passesArpFilter, type ArpFilterLevel } from '../../../../src/core/takeover/frame-filter.js';
-import { IcmpEcho } from '../../../../drivers/linux/echo.js';
-import { NicRegistry } from '../../../../drivers/linux/nics.js';
-import { FrameSender } from '../../../../drivers/linux/frame-sender.js';
-import { FrameReceiver } from '../../../../drivers/linux/frame-receiver.js';
+import { IcmpEcho } from '../../../../drivers/linux/sockets/echo.js';
+import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
+import { FrameSender } from '../../../../drivers/linux/sockets/frame-sender.js';
+import { FrameReceiver } from '../../../../drivers/linux/sockets/frame-receiver.js';
 import { readIfindex, ip, sleep, until } from './kernel.js';
 
 const MAC = '02:00:00:00:00:01';

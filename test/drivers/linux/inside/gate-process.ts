@@ -7,9 +7,9 @@ import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import { inspectGateTables, readGateLease, readGateLists } from '../../../../drivers/linux/gate/inspection.js';
 import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
-import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
-import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate-port.js';
-import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/thread-port.js';
+import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
+import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate/gate-port.js';
+import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/runtime/thread-port.js';
 import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];

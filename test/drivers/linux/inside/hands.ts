@@ -10,7 +10,7 @@ import type {
   FromNetlinkWorker,
   NetlinkWorkerConfig,
   ToNetlinkWorker,
-} from '../../../../drivers/linux/netlink-worker-port.js';
+} from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/settings.js';
 
 export const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8', stdio: 'pipe' });
@@ -28,7 +28,7 @@ export class NetlinkWorkerBench {
   constructor(nics: string[], peers: string[] = [], runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'))) {
     this.runDir = runDir;
     const { port1, port2 } = new MessageChannel();
-    const program = new URL('../../../../drivers/linux/netlink-worker.ts', import.meta.url);
+    const program = new URL('../../../../drivers/linux/host-network/netlink-worker.ts', import.meta.url);
     this.worker = new Worker(program, { workerData: port2, transferList: [port2] });
     this.port = port1;
     port1.postMessage({ nics, peers, settings: [...OBSERVED_SYSCTLS], runDir } satisfies NetlinkWorkerConfig);

@@ -2,8 +2,8 @@
 import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HeartbeatSockets, type DatagramReceived } from '../../../../drivers/linux/heartbeat-sockets.js';
-import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { HeartbeatSockets, type DatagramReceived } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
+import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { ip, sleep, until } from './kernel.js';
 
 const PORT = 7789;

@@ -1,5 +1,5 @@
 /** Test cases that nics-kernel.test.ts runs inside a network namespace. */
-import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { readIfindex, ip } from './kernel.js';
 
 /** Swaps the names of two NICs, and returns the names that the NIC table then has for their ifindexes. */

@@ -1,9 +1,9 @@
 /** A worker thread that opens one of each native resource. It then exits by itself, exits on request, or is terminated. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { startNetlinkRequestThread } from '../../../../drivers/linux/courier.js';
-import { ReceiveBatch } from '../../../../drivers/linux/receive-batch.js';
-import { AF, netlinkAddress, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/socket.js';
-import { openTimer } from '../../../../drivers/linux/timer.js';
+import { startNetlinkRequestThread } from '../../../../drivers/linux/native/courier.js';
+import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
+import { AF, netlinkAddress, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/native/socket.js';
+import { openTimer } from '../../../../drivers/linux/native/timer.js';
 
 const listener = openSocket(AF.netlink, SOCK.raw, 0);
 listener.bind(netlinkAddress(0, 1));

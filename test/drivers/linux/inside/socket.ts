@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { readIfindex, ip, sleep } from './kernel.js';
-import { ReceiveBatch } from '../../../../drivers/linux/receive-batch.js';
+import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
 import {
   AF,
   netlinkAddress,
@@ -13,8 +13,8 @@ import {
   SOCK,
   SOL,
   type NativeSocket,
-} from '../../../../drivers/linux/socket.js';
-import { openTimer } from '../../../../drivers/linux/timer.js';
+} from '../../../../drivers/linux/native/socket.js';
+import { openTimer } from '../../../../drivers/linux/native/timer.js';
 
 const ETHERTYPE = 0x88b5;
 

@@ -1,5 +1,5 @@
 /** Code that state-store-kernel.test.ts runs in a separate process, which the test may kill. */
-import { StateStore } from '../../../../drivers/linux/state-store.js';
+import { StateStore } from '../../../../drivers/linux/storage/state-store.js';
 
 /** Stores two records, one after the other. */
 export async function storeTwo(folder: string): Promise<void> {

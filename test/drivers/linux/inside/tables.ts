@@ -5,8 +5,8 @@
 import { execFileSync } from 'node:child_process';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Address, Neighbour, Route } from '../../../../src/core/input.js';
-import { LinkTable } from '../../../../drivers/linux/link-table.js';
-import { MulticastMemberships } from '../../../../drivers/linux/multicast.js';
+import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
+import { MulticastMemberships } from '../../../../drivers/linux/host-network/multicast.js';
 import {
   decodeLink,
   encodeLinkByName,
@@ -17,8 +17,8 @@ import {
 } from '../../../../drivers/linux/netlink/link.js';
 import { NetlinkError } from '../../../../drivers/linux/netlink/message.js';
 import { RtnetlinkSession } from '../../../../drivers/linux/netlink/session.js';
-import { applyKernelNetworkChange } from '../../../../drivers/linux/step.js';
-import { dumpAddresses, dumpNeighbours, dumpRoutes } from '../../../../drivers/linux/tables.js';
+import { applyKernelNetworkChange } from '../../../../drivers/linux/host-network/step.js';
+import { dumpAddresses, dumpNeighbours, dumpRoutes } from '../../../../drivers/linux/host-network/tables.js';
 
 const PROTOCOL_KERNEL = 2;
 const ip = (...words: string[]): string => execFileSync('ip', words, { encoding: 'utf8', stdio: 'pipe' });

@@ -1,0 +1,53 @@
+/** Gives the daemon's threads priority over other programs, so that load on the host does not cause a lease to expire. */
+import { readdirSync } from 'node:fs';
+import { setPriority } from 'node:os';
+import { setScheduler } from '../native/syscalls.js';
+
+const SCHED = { other: 0, fifo: 1 } as const;
+/** This SCHED_FIFO priority is above all normal threads and below the kernel's own threads (50). */
+const REAL_TIME_PRIORITY = 10;
+/** With this flag, new threads do not inherit their creator's real-time priority (sched(7)). */
+const SCHED_RESET_ON_FORK = 0x40000000;
+/** This nice value gives a thread nine times the CPU share of a normal thread. */
+const NICE = -10;
+
+/** Switches the calling thread to SCHED_FIFO. Throws `NodeJS.ErrnoException` without CAP_SYS_NICE. */
+export function enableRealTimeScheduling(): void {
+  setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME_PRIORITY);
+}
+
+/**
+ * Returns whether real-time scheduling is permitted. It tries this on the calling thread and then restores normal
+ * scheduling.
+ */
+export function canUseRealTimeScheduling(): boolean {
+  try {
+    enableRealTimeScheduling();
+  } catch {
+    return false;
+  }
+  try {
+    setScheduler(SCHED.other, 0);
+  } catch {
+    // The reset-on-fork flag stays set, because a process that has real-time priority by RLIMIT_RTPRIO alone cannot
+    // clear it.
+    setScheduler(SCHED.other | SCHED_RESET_ON_FORK, 0);
+  }
+  return true;
+}
+
+/**
+ * Raises the CPU share of all current and future threads of this process, because libuv's pool syncs the state that
+ * outgoing messages wait for, and the netlink worker adds addresses. Neither these threads nor the nftables thread get
+ * real-time priority: a thread that waits for nf_tables while a large ruleset is loading spins in the kernel, and would
+ * block the engine. This does nothing without CAP_SYS_NICE.
+ */
+export function raiseProcessPriority(): void {
+  for (const task of readdirSync('/proc/self/task')) {
+    try {
+      setPriority(Number(task), NICE);
+    } catch {
+      // The call is not permitted, or the thread has just exited.
+    }
+  }
+}

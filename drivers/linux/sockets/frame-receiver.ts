@@ -1,0 +1,189 @@
+/**
+ * Receives poll frames, ARP, and neighbor solicitations and advertisements on the configured NICs. It also counts
+ * frames sent to link-local multicast groups, because those frames do not prove that a NIC's network works.
+ */
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
+import { ALL_NODES_MULTICAST, multicastMacAddress } from '../../../src/core/wire/ip.js';
+import { takeHostDelay } from '../../../src/core/wire/link-probe.js';
+import { parseMac } from '../../../src/core/wire/mac.js';
+import { POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
+import type { ArpFilterLevel } from '../../../src/core/takeover/frame-filter.js';
+import type { NicRegistry } from '../interfaces/nics.js';
+import { PacketSocket } from './packet-socket.js';
+import type { BpfInstruction } from '../native/socket.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
+
+/** Classic BPF opcodes (linux/bpf_common.h). The loads use absolute offsets. */
+const LOAD_WORD = 0x20;
+const LOAD_HALF = 0x28;
+const LOAD_BYTE = 0x30;
+const IF_EQUAL = 0x15;
+const IF_GREATER = 0x25;
+const RETURN = 0x06;
+const WHOLE_FRAME = 0x40000;
+
+/**
+ * Accepts ICMPv6 types 135 and 136 with hop limit 255. A packet with any other hop limit may have passed a router (RFC
+ * 4861 section 7.1).
+ */
+const NDP_FILTER: readonly BpfInstruction[] = [
+  [LOAD_BYTE, 0, 0, 20],
+  [IF_EQUAL, 0, 6, 58],
+  [LOAD_BYTE, 0, 0, 21],
+  [IF_EQUAL, 0, 4, 255],
+  [LOAD_BYTE, 0, 0, 54],
+  [IF_EQUAL, 1, 0, 135],
+  [IF_EQUAL, 0, 1, 136],
+  [RETURN, 0, 0, WHOLE_FRAME],
+  [RETURN, 0, 0, 0],
+];
+
+/**
+ * Socket filters that select the same frames as `passesArpFilter`. An ARP reply has operation 2, and an ARP probe has the
+ * sender address 0.0.0.0.
+ */
+const ARP_FILTERS: Record<ArpFilterLevel, readonly BpfInstruction[] | undefined> = {
+  replies: [
+    [LOAD_HALF, 0, 0, 20],
+    [IF_EQUAL, 0, 1, 2],
+    [RETURN, 0, 0, WHOLE_FRAME],
+    [RETURN, 0, 0, 0],
+  ],
+  claims: [
+    [LOAD_HALF, 0, 0, 20],
+    [IF_EQUAL, 2, 0, 2],
+    [LOAD_WORD, 0, 0, 28],
+    [IF_EQUAL, 1, 0, 0],
+    [RETURN, 0, 0, WHOLE_FRAME],
+    [RETURN, 0, 0, 0],
+  ],
+  probes: undefined,
+};
+
+/** Accepts frames to 01:80:c2:00:00:0x, and truncates them to the Ethernet header. */
+const LINK_LOCAL_FILTER: readonly BpfInstruction[] = [
+  [LOAD_WORD, 0, 0, 0],
+  [IF_EQUAL, 0, 3, 0x0180c200],
+  [LOAD_HALF, 0, 0, 4],
+  [IF_GREATER, 1, 0, 0x000f],
+  [RETURN, 0, 0, 14],
+  [RETURN, 0, 0, 0],
+];
+
+/**
+ * The protocols that use link-local multicast addresses: spanning tree (802.2), slow protocols, port authentication,
+ * LLDP and PTP.
+ */
+const LINK_LOCAL_TYPES = [0x0004, 0x8809, 0x888e, 0x88cc, 0x88f7];
+
+const FRAME_BYTES = 1536;
+/**
+ * The buffer size for baton's poll frames (Ethernet frames that test a link), which are occasionally as long as the
+ * MTU.
+ */
+const POLL_BYTES = 9280;
+const POLL_BUFFER_BYTES = 4 << 20;
+
+export class FrameReceiver {
+  readonly #nics: NicRegistry;
+  readonly #onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void;
+  readonly #poll: PacketSocket;
+  readonly #frames: PacketSocket[];
+  readonly #linkLocal: PacketSocket[];
+  readonly #linkLocalCounts = new Map<string, number>();
+  readonly #drop: (reason: string) => void;
+
+  /** `onFrame` receives its own copy of each frame. `onOverflow` is called when the kernel has dropped poll frames. */
+  constructor(
+    nics: NicRegistry,
+    arp: ArpFilterLevel,
+    onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void,
+    drop: (reason: string) => void,
+    onOverflow: () => void,
+  ) {
+    this.#nics = nics;
+    this.#onFrame = onFrame;
+    this.#drop = drop;
+    const open = (etherType: number, receiveBufferBytes: number, filter?: readonly BpfInstruction[]): PacketSocket =>
+      new PacketSocket(
+        {
+          etherType,
+          frameBytes: etherType === ETHERTYPE_POLL ? POLL_BYTES : FRAME_BYTES,
+          receiveBufferBytes,
+          ...(filter && { filter }),
+          ...(etherType === ETHERTYPE_POLL && { onOverflow, timestamps: true }),
+        },
+        (ifindex, bytes, arrivedAt) => this.#handleFrame(ifindex, bytes, arrivedAt),
+        drop,
+      );
+    this.#poll = open(ETHERTYPE_POLL, POLL_BUFFER_BYTES);
+    this.#frames = [
+      this.#poll,
+      open(ETHERTYPE_ARP, 1 << 20, ARP_FILTERS[arp]),
+      open(ETHERTYPE_IPV6, 1 << 20, NDP_FILTER),
+    ];
+    this.#linkLocal = LINK_LOCAL_TYPES.map(
+      (etherType) =>
+        new PacketSocket(
+          // These frames are only counted, so the filter truncates them to the header. MSG_TRUNC reports that truncated
+          // length, so a small buffer is enough.
+          { etherType, frameBytes: 64, filter: LINK_LOCAL_FILTER, receiveBufferBytes: 1 << 16 },
+          (ifindex) => this.#countLinkLocal(ifindex),
+          () => undefined,
+        ),
+    );
+    nics.watch({
+      appeared: (_nic, ifindex) => {
+        for (const group of GROUPS) this.#poll.join(ifindex, group);
+      },
+      vanished: () => undefined,
+    });
+  }
+
+  /** Starts receiving on all sockets. `enter` is called before each batch of frames is delivered, and `leave` afterward. */
+  start(enter: () => void, leave: () => void = () => undefined): void {
+    for (const socket of [...this.#frames, ...this.#linkLocal]) socket.start(enter, leave);
+  }
+
+  /** Delivers the waiting frames. Any host can send ARP and neighbor discovery, so those get only the time until `until`. */
+  drain(until = Infinity): void {
+    for (const socket of this.#frames) socket.drain(undefined, socket === this.#poll ? Infinity : until);
+  }
+
+  /** Drains the sockets whose frames `linkLocalCount` counts. */
+  drainLinkLocal(): void {
+    for (const socket of this.#linkLocal) socket.drain();
+  }
+
+  /** Returns the number of frames to 01:80:c2:00:00:0x that this NIC has received since startup. */
+  linkLocalCount(nic: string): number {
+    return this.#linkLocalCounts.get(nic) ?? 0;
+  }
+
+  close(): void {
+    for (const socket of [...this.#frames, ...this.#linkLocal]) socket.close();
+  }
+
+  #handleFrame(ifindex: number, bytes: Uint8Array, arrivedAt: number): void {
+    const nic = this.#nics.nameOf(ifindex);
+    if (nic === undefined) return this.#drop('frame-of-a-foreign-nic');
+    const senderDelayMs = takeHostDelay(bytes);
+    if (senderDelayMs === null) this.#onFrame(nic, bytes.slice());
+    else this.#onFrame(nic, bytes.slice(), senderDelayMs + monotonicMs() - arrivedAt);
+  }
+
+  #countLinkLocal(ifindex: number): void {
+    const nic = this.#nics.nameOf(ifindex);
+    if (nic !== undefined) this.#linkLocalCounts.set(nic, this.linkLocalCount(nic) + 1);
+  }
+}
+
+/**
+ * The multicast MAC addresses that each NIC joins. All-nodes is included, even on a NIC without IPv6, because replies
+ * to a neighbor solicitation from the unspecified address go there (RFC 4861 section 7.2.4).
+ */
+const GROUPS = [POLL_MULTICAST_MAC, multicastMacAddress(ALL_NODES_MULTICAST)].map((mac) => {
+  const bytes = parseMac(mac);
+  if (bytes === null) throw new Error(`"${mac}" is not a MAC address`);
+  return bytes;
+});
