@@ -4,12 +4,12 @@
  * the host to which the provider directs it, if its package runs there.
  */
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
-import { Port } from './bridge.js';
-import type { Cable } from './cable.js';
-import type { Host } from './host.js';
-import { Macvlan } from './macvlan.js';
-import type { Network } from './network.js';
-import type { Nic } from './nic.js';
+import { Port } from './network/bridge.js';
+import type { Cable } from './network/cable.js';
+import type { Host } from './host/host.js';
+import { Macvlan } from './kernel/macvlan.js';
+import type { Network } from './network/network.js';
+import type { Nic } from './kernel/nic.js';
 import type { SimulationEnvironment } from './wire.js';
 
 export class AddressOwnerWatcher {

@@ -11,7 +11,7 @@ import type { decodeNdp } from '../../src/core/wire/ndp.js';
 import type { Ms } from '../../src/core/input.js';
 import { Clock } from './clock.js';
 import { Random } from './random.js';
-import { SharedDiskMountTracker } from './storage.js';
+import { SharedDiskMountTracker } from './fencing/storage.js';
 
 export interface Packet {
   /** The number of masquerading hosts that have forwarded the packet. */

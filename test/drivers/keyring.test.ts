@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Keyring } from '../../drivers/keyring.js';
-import { createInsecureCipher, createInsecureAuthenticator } from '../../drivers/simulator/plain-cipher.js';
+import { createInsecureCipher, createInsecureAuthenticator } from '../../drivers/simulator/daemon/plain-cipher.js';
 
 const pair = (key: number) => () => ({ seal: createInsecureAuthenticator(key), cipher: createInsecureCipher(key) });
 const BYTES = Uint8Array.of(1, 2, 3);

@@ -209,7 +209,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     plants: 'the gate stops blocking a removed address before that address is deleted from the interface',
     edits: [
       {
-        file: 'drivers/simulator/gate-worker.ts',
+        file: 'drivers/simulator/daemon/gate-worker.ts',
         find: 'this.#options.host.gate.install(floating);',
         replace: 'this.#options.host.gate.setFloatingAddresses(this.#floating);',
       },

@@ -10,12 +10,12 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'a daemon that was frozen blames other nodes for the messages that it missed',
     edits: [
       {
-        file: 'drivers/simulator/driver.ts',
+        file: 'drivers/simulator/daemon/driver.ts',
         find: "    if (forMs > this.#options.timing.pollMs / 2) this.#deliver({ kind: 'stalled', forMs });\n",
         replace: '    void forMs;\n',
       },
       {
-        file: 'drivers/simulator/driver.ts',
+        file: 'drivers/simulator/daemon/driver.ts',
         find: '    while (!this.frozen && this.#unread.length > 0) this.#deliver(this.#unread.shift()!);',
         replace:
           '    this.#woke();\n    while (!this.frozen && this.#unread.length > 0) this.#deliver(this.#unread.shift()!);',
@@ -114,7 +114,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     plants: 'heartbeats are not authenticated',
     edits: [
       {
-        file: 'drivers/simulator/plain-cipher.ts',
+        file: 'drivers/simulator/daemon/plain-cipher.ts',
         find: '      for (let i = 0; i < TAG_LENGTH; i++) if (expected[i] !== sealed[end + i]) return null;',
         replace: '      void expected;',
       },

@@ -63,7 +63,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     plants: 'a released address stays in the set of addresses that the gate allows',
     edits: [
       {
-        file: 'drivers/simulator/gate.ts',
+        file: 'drivers/simulator/kernel/gate.ts',
         find: '    if (held.length !== this.#held.size || held.some((address) => !this.#held.has(address))) this.#held = new Set(held);',
         replace: '    this.#held = new Set([...this.#held, ...held]);',
       },
@@ -96,7 +96,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     plants: 'the gate also blocks traffic that the host only forwards',
     edits: [
       {
-        file: 'drivers/simulator/host.ts',
+        file: 'drivers/simulator/host/host.ts',
         find: '    if (mac !== null) this.#emit(route.nic, mac, { ...passed, forwards });',
         replace: '    if (mac !== null) this.#transmit(route.nic, mac, { ...passed, forwards });',
       },

@@ -177,7 +177,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'the arbiter accepts a write even if its record has changed since it was read',
     edits: [
       {
-        file: 'drivers/simulator/arbiter.ts',
+        file: 'drivers/simulator/arbiter/arbiter.ts',
         find: '        if (created !== String(key.created) || modified !== String(key.modified) || expectText !== key.text)',
         replace: '        if (created !== String(key.created) && modified === String(key.created))',
       },

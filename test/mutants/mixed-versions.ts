@@ -11,7 +11,7 @@ const KNOWN_FAULTS: readonly SourceEdit[] = [
   { file: 'src/simulation/explorer/aim/site.ts', find: 'OnNode: !hasArbiter', replace: 'OnNode: false' },
   // A node that was rolled back stays offline, so only daemons of this version are rolled back.
   {
-    file: 'drivers/simulator/daemon.ts',
+    file: 'drivers/simulator/daemon/daemon.ts',
     find: 'rollBack(): void {',
     replace: 'rollBack(): void { if (this.#snapshot.seed % 2) return;',
   },
@@ -19,24 +19,28 @@ const KNOWN_FAULTS: readonly SourceEdit[] = [
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
-  const nodeImport = "import { Node } from '../../src/core/node.js';";
+  const nodeImport = "import { Node } from '../../../src/core/node.js';";
   return {
     name: 'mixed-versions',
     edits: [
       {
-        file: 'drivers/simulator/daemon.ts',
+        file: 'drivers/simulator/daemon/daemon.ts',
         find: nodeImport,
         replace: `${nodeImport}\nimport { Node as ReleasedNode } from ${JSON.stringify(released)};
-import { upgradeStatus } from '../../src/client/released-status.js';`,
+import { upgradeStatus } from '../../../src/client/released-status.js';`,
       },
       {
-        file: 'drivers/simulator/daemon.ts',
+        file: 'drivers/simulator/daemon/daemon.ts',
         find: 'this.#run.node.status(this.#run.driver.now())',
         replace: 'upgradeStatus(this.#run.node.status(this.#run.driver.now()))',
       },
-      { file: 'drivers/simulator/daemon.ts', find: 'new Node(', replace: 'new (seed % 2 ? ReleasedNode : Node)(' },
       {
-        file: 'drivers/simulator/daemon.ts',
+        file: 'drivers/simulator/daemon/daemon.ts',
+        find: 'new Node(',
+        replace: 'new (seed % 2 ? ReleasedNode : Node)(',
+      },
+      {
+        file: 'drivers/simulator/daemon/daemon.ts',
         find: 'version: VERSION }',
         replace: `version: seed % 2 ? '${RELEASES.at(-1)}' : VERSION }`,
       },

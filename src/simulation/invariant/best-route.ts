@@ -1,4 +1,4 @@
-import type { SimulatedRouter } from '../../../drivers/simulator/router.js';
+import type { SimulatedRouter } from '../../../drivers/simulator/network/router.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import { maxKernelChangeMs } from './bounds.js';

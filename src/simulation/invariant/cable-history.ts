@@ -1,6 +1,6 @@
 /** Remembers the faults that destroy frames, and tells which NICs each of them affects. */
 import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
-import type { Network } from '../../../drivers/simulator/network.js';
+import type { Network } from '../../../drivers/simulator/network/network.js';
 import type { Ms } from '../../core/input.js';
 
 export interface NodeNic {

@@ -3,12 +3,12 @@
  * it changes no run. A client that the scenario already has is consulted too.
  */
 import type { Fault } from '../../../drivers/scenario/fault.js';
-import type { Host } from '../../../drivers/simulator/host.js';
+import type { Host } from '../../../drivers/simulator/host/host.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { Macvlan } from '../../../drivers/simulator/macvlan.js';
-import type { TriedPort } from '../../../drivers/simulator/port-client.js';
-import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/service-ports.js';
-import { isLinkLocal } from '../../../drivers/simulator/prefix.js';
+import { Macvlan } from '../../../drivers/simulator/kernel/macvlan.js';
+import type { TriedPort } from '../../../drivers/simulator/clients/port-client.js';
+import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/clients/service-ports.js';
+import { isLinkLocal } from '../../../drivers/simulator/kernel/prefix.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { Ms } from '../../core/input.js';

@@ -1,4 +1,4 @@
-import { EXPIRY_LATE_MS } from '../../../drivers/simulator/gate.js';
+import { EXPIRY_LATE_MS } from '../../../drivers/simulator/kernel/gate.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Packet, PacketTrace, TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Package } from '../../config/cluster.js';

@@ -9,7 +9,7 @@
 import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { ProviderRequest } from '../../../drivers/simulator/provider.js';
+import type { ProviderRequest } from '../../../drivers/simulator/provider/provider.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';

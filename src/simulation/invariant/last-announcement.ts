@@ -1,4 +1,4 @@
-import { parseAnnouncement } from '../../../drivers/simulator/client.js';
+import { parseAnnouncement } from '../../../drivers/simulator/clients/client.js';
 import type { Ms } from '../../core/input.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 

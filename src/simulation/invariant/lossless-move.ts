@@ -1,4 +1,4 @@
-import { ANSWER_TIMEOUT_MS } from '../../../drivers/simulator/client-load.js';
+import { ANSWER_TIMEOUT_MS } from '../../../drivers/simulator/clients/client-load.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Input, Ms } from '../../core/input.js';

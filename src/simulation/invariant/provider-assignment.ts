@@ -1,5 +1,5 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Network } from '../../../drivers/simulator/network.js';
+import type { Network } from '../../../drivers/simulator/network/network.js';
 import type { Ms } from '../../core/input.js';
 import { providerTargets } from '../../core/takeover/provider/state.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';

@@ -1,4 +1,4 @@
-import type { SimulatedKeeper } from '../../../drivers/simulator/keeper.js';
+import type { SimulatedKeeper } from '../../../drivers/simulator/host/keeper.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../core/action.js';
 import type { Package } from '../../config/cluster.js';

@@ -1,6 +1,6 @@
-import { Port } from '../../../drivers/simulator/bridge.js';
+import { Port } from '../../../drivers/simulator/network/bridge.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Nic } from '../../../drivers/simulator/nic.js';
+import type { Nic } from '../../../drivers/simulator/kernel/nic.js';
 import type { NodeNet } from '../../config/cluster.js';
 import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import type { Ms } from '../../core/input.js';

@@ -1,8 +1,8 @@
 /** Tests how a simulated host forwards the packets of other hosts. */
 import { expect, test } from 'vitest';
-import { addAddress } from '../../../drivers/simulator/addresses.js';
-import { Bridge } from '../../../drivers/simulator/bridge.js';
-import { Host } from '../../../drivers/simulator/host.js';
+import { addAddress } from '../../../drivers/simulator/kernel/addresses.js';
+import { Bridge } from '../../../drivers/simulator/network/bridge.js';
+import { Host } from '../../../drivers/simulator/host/host.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 
 test('a packet in a routing loop is forwarded a limited number of times', () => {

@@ -1,11 +1,16 @@
 /** Runs the table of kernel behaviors on the simulated kernel and, as root, on the running kernel. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { afterAll, describe, expect, test } from 'vitest';
-import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../../../drivers/simulator/addresses.js';
-import { Bridge } from '../../../drivers/simulator/bridge.js';
-import { Host } from '../../../drivers/simulator/host.js';
-import { isLinkLocal } from '../../../drivers/simulator/prefix.js';
-import type { Errno } from '../../../drivers/simulator/routes.js';
+import {
+  addAddress,
+  deleteAddress,
+  setNicAdminDown,
+  setNicAdminUp,
+} from '../../../drivers/simulator/kernel/addresses.js';
+import { Bridge } from '../../../drivers/simulator/network/bridge.js';
+import { Host } from '../../../drivers/simulator/host/host.js';
+import { isLinkLocal } from '../../../drivers/simulator/kernel/prefix.js';
+import type { Errno } from '../../../drivers/simulator/kernel/routes.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Route } from '../../../src/core/input.js';

@@ -4,10 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { addAddress } from '../../../drivers/simulator/addresses.js';
-import { Bridge } from '../../../drivers/simulator/bridge.js';
-import { Host } from '../../../drivers/simulator/host.js';
-import { NUD } from '../../../drivers/simulator/neighbours.js';
+import { addAddress } from '../../../drivers/simulator/kernel/addresses.js';
+import { Bridge } from '../../../drivers/simulator/network/bridge.js';
+import { Host } from '../../../drivers/simulator/host/host.js';
+import { NUD } from '../../../drivers/simulator/kernel/neighbours.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import {
   arpProbe,

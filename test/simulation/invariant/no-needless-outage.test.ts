@@ -1,7 +1,7 @@
 /** Tests which outages invariant S25 excuses. The outage is made by hand, so no daemon runs. */
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { FenceDevice } from '../../../drivers/simulator/fence-device.js';
+import { FenceDevice } from '../../../drivers/simulator/fencing/fence-device.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';

@@ -1,7 +1,7 @@
 /** Tests what loss moves, and what it does not, on simulated clusters with default timing. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
-import { addAddress } from '../../../../drivers/simulator/addresses.js';
+import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';

@@ -1,6 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Keyring } from '../../../../drivers/keyring.js';
-import { createInsecureCipher, createInsecureAuthenticator } from '../../../../drivers/simulator/plain-cipher.js';
+import {
+  createInsecureCipher,
+  createInsecureAuthenticator,
+} from '../../../../drivers/simulator/daemon/plain-cipher.js';
 import {
   keyForReply,
   keysStatus,

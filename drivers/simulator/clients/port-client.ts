@@ -1,0 +1,83 @@
+/** Simulates the requests that a client sends to the ports of the addresses that it pings. */
+import type { Package } from '../../../src/config/cluster.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { ServicePort } from '../../../src/core/io/probe-io.js';
+import { ipFamily } from '../../../src/core/wire/ip.js';
+import type { Host } from '../host/host.js';
+import { isLinkLocal } from '../kernel/prefix.js';
+import { clientPortsOf, packagesByAddress, serviceOnPort } from './service-ports.js';
+import type { Packet, ServiceAnswer } from '../wire.js';
+
+const TRY_EVERY_MS: Ms = 500;
+
+export interface TriedPort extends ServicePort {
+  source: string;
+  /** Whether any attempt has been answered. */
+  wasAnswered: boolean;
+  /** Whether the latest attempt has not been answered. */
+  isFailing: boolean;
+}
+
+export class PortClient {
+  readonly #host: Host;
+  readonly #packages: () => readonly Package[];
+  readonly #tried = new Map<string, TriedPort>();
+  #connections = 0;
+
+  constructor(host: Host, packages: () => readonly Package[]) {
+    this.#host = host;
+    this.#packages = packages;
+  }
+
+  get tried(): TriedPort[] {
+    return [...this.#tried.values()];
+  }
+
+  /** Tries each port twice a second from each address of the client, until the simulation ends. */
+  use(addresses: readonly string[]): void {
+    for (const address of addresses) this.#forEachPort(address, (pkg, source, port) => this.#try(pkg, source, port));
+    this.#host.sim.clock.after(TRY_EVERY_MS, () => this.use(addresses));
+  }
+
+  /** Sends one SYN to each TCP port of the address, and never completes the handshake. */
+  openHalfway(address: string): void {
+    this.#forEachPort(address, (pkg, source, port) => {
+      if (port.protocol === 'tcp') this.#host.send(this.#request(pkg, source, port, () => {}));
+    });
+  }
+
+  #forEachPort(address: string, visit: (pkg: Package, source: string, port: ServicePort) => void): void {
+    const pkg = packagesByAddress(this.#packages()).get(address);
+    if (pkg === undefined) return;
+    for (const port of clientPortsOf(pkg))
+      for (const { addresses } of this.#host.nics.values())
+        for (const { family, local } of addresses)
+          if (family === ipFamily(address) && !isLinkLocal(local)) visit(pkg, local, { ...port, address });
+  }
+
+  #try(pkg: Package, source: string, port: ServicePort): void {
+    const key = `${source} ${port.address} ${port.port}/${port.protocol}`;
+    const tried = this.#tried.get(key) ?? { ...port, source, wasAnswered: false, isFailing: true };
+    this.#tried.set(key, tried);
+    tried.isFailing = true;
+    const request = this.#request(pkg, source, port, (answer) => {
+      if (answer === 'refused') return;
+      Object.assign(tried, { wasAnswered: true, isFailing: false });
+      if (port.protocol === 'tcp') this.#host.send({ ...request, segment: { ...request.segment!, flag: 'data' } });
+    });
+    this.#host.send(request);
+  }
+
+  #request(pkg: Package, source: string, target: ServicePort, onAnswer: (answer: ServiceAnswer) => void): Packet {
+    const { address, protocol, port } = target;
+    return {
+      family: ipFamily(address),
+      source,
+      destination: address,
+      what: 'segment',
+      segment: { connection: `${this.#host.name}:request-${++this.#connections}`, flag: 'syn', isFromServer: false },
+      check: { package: pkg.name, nth: serviceOnPort(pkg, port), protocol, port, onAnswer },
+      trace: { answered: () => {}, chance: null, counted: [] },
+    };
+  }
+}

@@ -1,0 +1,44 @@
+/** Determines the addresses and ports at which the simulated clients use a package. */
+import type { CheckTarget, Package } from '../../../src/config/cluster.js';
+import { endpointOfCheck, loopbackAddresses } from '../../../src/config/model/check-endpoint.js';
+import { memoizeByObject } from '../../../src/core/base/computed-once.js';
+import type { ServicePort } from '../../../src/core/io/probe-io.js';
+
+export type ClientPort = Omit<ServicePort, 'address'>;
+
+/** Returns the addresses at which clients use the package. */
+export function clientAddressesOf({ resources, providerAddresses = [] }: Package): string[] {
+  const virtual = resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
+  return [...new Set([...virtual, ...providerAddresses.map(({ address }) => address)])];
+}
+
+export const packagesByAddress = memoizeByObject(
+  (packages: readonly Package[]): ReadonlyMap<string, Package> =>
+    new Map(packages.flatMap((pkg) => clientAddressesOf(pkg).map((address) => [address, pkg] as const))),
+);
+
+const checkedPortsOf = memoizeByObject(({ checks = [] }: Package): (number | undefined)[] =>
+  checks.map(({ target }) => endpointOfCheck(target)?.port),
+);
+
+export function protocolOf({ kind }: CheckTarget): ServicePort['protocol'] {
+  return kind === 'dns' ? 'udp' : 'tcp';
+}
+
+/** Returns the number (from 1) of the first health check that tests the port's service, or 0 if none does. */
+export function serviceOnPort(pkg: Package, port: number): number {
+  return checkedPortsOf(pkg).indexOf(port) + 1;
+}
+
+/**
+ * Returns the package's declared ports, or else the port of its first local health check. A weighted check does not
+ * count, because the package is meant to work while it fails.
+ */
+export const clientPortsOf = memoizeByObject(({ ports, checks = [] }: Package): readonly ClientPort[] => {
+  if (ports !== undefined) return ports;
+  for (const { target, weight } of checks) {
+    const endpoint = weight === undefined ? endpointOfCheck(target) : null;
+    if (endpoint && loopbackAddresses(endpoint.host)) return [{ protocol: protocolOf(target), port: endpoint.port }];
+  }
+  return [];
+});

@@ -1,0 +1,152 @@
+/**
+ * Simulates a learning bridge (IEEE 802.1Q, 8.7 and 8.8). It maps each MAC to the port of its last frame, until a frame
+ * arrives on another port, the port loses its carrier, or the entry ages out.
+ */
+import type { Ms } from '../../../src/core/input.js';
+import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
+import { isMulticastMac } from '../../../src/core/wire/mac.js';
+import { ETCD_PORT } from '../arbiter/arbiter.js';
+import { Cable, type CableEnd } from './cable.js';
+import type { Frame, SimulationEnvironment } from '../wire.js';
+
+/** The MAC table aging time that IEEE 802.1Q recommends in table 8-6. */
+const AGEING_MS: Ms = 300_000;
+/** Addresses 01:80:c2:00:00:00 to 0f are never forwarded (IEEE 802.1Q, 8.6.3). */
+const LINK_LOCAL_GROUP = '01:80:c2:00:00:0';
+
+const RECORDED_MAX = 50_000;
+const REPLAY_EVERY_MS: Ms = 0.02;
+
+export class Bridge {
+  readonly name: string;
+  readonly ports: Port[] = [];
+  readonly #sim: SimulationEnvironment;
+  readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
+  #powered = true;
+  #mute = false;
+  /** The baton frames that the bridge has recorded. It is null if recording is off. */
+  #recording: Frame[] | null = null;
+
+  constructor(sim: SimulationEnvironment, name: string) {
+    this.#sim = sim;
+    this.name = name;
+  }
+
+  get powered(): boolean {
+    return this.#powered;
+  }
+
+  /** Turns the bridge on or off. Without power, all ports lose their carrier and the MAC table is cleared. */
+  set powered(powered: boolean) {
+    this.#powered = powered;
+    for (const port of this.ports) port.cable?.updateCarrier();
+    this.#table.clear();
+    this.#sim.changed();
+  }
+
+  /** Mutes or unmutes the bridge. A muted bridge forwards no frames, but its ports keep their carrier. */
+  set mute(mute: boolean) {
+    this.#mute = mute;
+    this.#sim.changed();
+  }
+
+  get mute(): boolean {
+    return this.#mute;
+  }
+
+  /** Starts recording the baton frames that pass through the bridge. */
+  record(): void {
+    this.#recording ??= [];
+  }
+
+  /** Replays all recorded frames in their original order, to every port except the sender's. */
+  replay(): void {
+    for (const [n, frame] of [...(this.#recording ?? [])].entries()) {
+      this.#sim.clock.after(n * REPLAY_EVERY_MS, () => {
+        const origin = this.lookupPort(frame.source);
+        for (const port of this.ports) if (port !== origin) port.cable?.send(port, frame, 0);
+      });
+    }
+  }
+
+  /** Adds a port to the bridge. Its cable is attached separately. */
+  port(): Port {
+    const port = new Port(this);
+    this.ports.push(port);
+    return port;
+  }
+
+  /** Returns the port on which the bridge has learned the MAC address. */
+  lookupPort(mac: string): Port | undefined {
+    const entry = this.#table.get(mac);
+    return entry !== undefined && this.#sim.clock.now - entry.seenAt < AGEING_MS ? entry.port : undefined;
+  }
+
+  forward(port: Port, frame: Frame, hops: number): void {
+    if (!this.#powered || this.#mute) return;
+    if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX)
+      this.#recording.push(frame);
+    this.#learn(frame.source, port);
+    if (frame.destination.startsWith(LINK_LOCAL_GROUP)) return;
+    const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
+    if (known === port) return;
+    if (known) known.cable?.send(known, frame, hops);
+    else for (const other of this.ports) if (other !== port) other.cable?.send(other, frame, hops);
+  }
+
+  /** Removes the port's entries from the MAC table, as Linux does when a port loses its carrier. */
+  flush(port: Port): void {
+    for (const [mac, entry] of this.#table) if (entry.port === port) this.#table.delete(mac);
+    this.#sim.changed();
+  }
+
+  #learn(mac: string, port: Port): void {
+    const entry = this.#table.get(mac);
+    if (entry?.port === port) {
+      entry.seenAt = this.#sim.clock.now;
+      return;
+    }
+    this.#table.set(mac, { port, seenAt: this.#sim.clock.now });
+    this.#sim.changed();
+  }
+}
+
+/**
+ * Returns whether the frame is baton traffic that can be replayed. Traffic to etcd is excluded because it uses TCP,
+ * which discards duplicates.
+ */
+function isReplayableFrame({ datagram, etherType }: Frame): boolean {
+  return datagram === undefined ? etherType === ETHERTYPE_POLL : datagram.port !== ETCD_PORT;
+}
+
+export class Port implements CableEnd {
+  readonly bridge: Bridge;
+  cable: Cable | undefined;
+
+  constructor(bridge: Bridge) {
+    this.bridge = bridge;
+  }
+
+  powered(): boolean {
+    return this.bridge.powered;
+  }
+
+  carrierChanged(carrier: boolean): void {
+    if (!carrier) this.bridge.flush(this);
+  }
+
+  receive(frame: Frame, hops: number): void {
+    this.bridge.forward(this, frame, hops);
+  }
+}
+
+/** Connects two bridges with a trunk cable. */
+export function connectBridgesWithTrunk(sim: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
+  const leftPort = left.port();
+  const other = right.port();
+  const cable = new Cable(sim, `${left.name}-${right.name}`, leftPort, other);
+  leftPort.cable = cable;
+  other.cable = cable;
+  cable.updateCarrier();
+  return cable;
+}

@@ -1,0 +1,17 @@
+/** Simulates the limits of a network that affect relayed frames: source address filters and the MTU. */
+import { ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
+import { decodePathTestFrame } from '../../../src/core/wire/path-test.js';
+import type { Frame } from '../wire.js';
+
+/** The length of a full-size frame on a network with the standard MTU. */
+const FULL_FRAME_BYTES = ETHERNET_HEADER_LENGTH + 1500;
+
+/** Returns whether a node has sent the frame with another host's source IP address. */
+export function hasForeignSource({ isRelayedByNode, bytes }: Frame): boolean {
+  return isRelayedByNode === true || decodePathTestFrame(bytes) !== null;
+}
+
+/** Returns the length of a frame. Application packets have none, but relayed data counts as an upload at full size. */
+export function frameLength({ isRelayedByNode, packet, bytes }: Frame): number {
+  return isRelayedByNode && packet?.segment?.flag === 'data' ? FULL_FRAME_BYTES : bytes.length;
+}
