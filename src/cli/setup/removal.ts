@@ -32,7 +32,9 @@ export async function cleanUpHost(self: Paths, log: (line: string) => void): Pro
   const kept = wasInMaintenance(self.stateDir) ? gated.filter((address) => !blocked.includes(address)) : [];
   const virtualIps = [...gated, ...(cluster === null ? [] : floatingAddressStrings(cluster))];
   await deleteOwnAddresses(virtualIps, kept, log);
-  const holders = gated.length === 0 ? [] : await findOtherHolders(cluster, blocked);
+  // The lease of a daemon that has just been killed may still be running, so `blocked` can be incomplete.
+  const released = gated.filter((address) => !kept.includes(address));
+  const holders = gated.length === 0 ? [] : await findOtherHolders(cluster, released);
   if (holders.length > 0) {
     log(`The gate (baton's nftables tables) was kept, and still blocks the virtual IPs: ${holders.join('; ')}.`);
     return log(
@@ -71,7 +73,7 @@ async function deleteOwnAddresses(virtualIps: string[], kept: string[], log: (li
 }
 
 /** Describes what would make this host answer beside the active node if the gate were gone. */
-async function findOtherHolders(cluster: Cluster | null, blocked: readonly string[]): Promise<string[]> {
+async function findOtherHolders(cluster: Cluster | null, released: readonly string[]): Promise<string[]> {
   const host = await listHostNics();
   const files = cluster === null ? [] : checkNetworkConfigFiles(cluster, host).map(({ text }) => text);
   // keepalived holds an election of its own, and a real server does not announce its address unless it is routed.
@@ -79,7 +81,7 @@ async function findOtherHolders(cluster: Cluster | null, blocked: readonly strin
   const routed = cluster === null ? [] : floatingAddresses(cluster).filter(({ net }) => isRoutedNet(cluster, net));
   const present = host.flatMap(({ nic, silent, addresses }) =>
     addresses
-      .filter((it) => blocked.includes(it.address) && !(hasKeepalived && isAddedOutsideBaton(it)))
+      .filter((it) => released.includes(it.address) && !(hasKeepalived && isAddedOutsideBaton(it)))
       .filter(({ address }) => !silent || routed.some(({ prefix }) => prefix.address === address))
       .map(({ address }) => `${address} is still configured on ${nic}`),
   );

@@ -51,7 +51,7 @@ describe.skipIf(kernelLabUnavailableReason() !== null)('the removal of baton', {
     expect(onAlpha('ip address')).not.toMatch(/(0\.|::)100\//);
     onAlpha(`ip address add ${VIP} dev eth0`);
     expect(cleanUp()).toMatch(/was kept.*configured on eth0/);
-    expect(await lab.reaches('client', VIP)).toBe(false);
+    await expect.poll(() => lab.reaches('client', VIP), PATIENTLY).toBe(false);
 
     onAlpha(`ip address delete ${VIP}/32 dev eth0; nft add table inet own`);
     cleanUp();
