@@ -7,6 +7,7 @@ import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
+import { withoutZone } from '../../src/core/wire/ip.js';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
 import { isReachabilityFault, isRoutingFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
@@ -264,10 +265,12 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   async #startWatcher(program: string, name: string, addresses: readonly string[]): Promise<void> {
     const chosen = addresses.filter((address) => this.#watched?.has(address) ?? true);
-    const args = chosen.flatMap((address) => ['watch', address, CLIENT_NIC]);
+    const args = chosen.flatMap((address) => ['watch', withoutZone(address), CLIENT_NIC]);
+    const ids = new Map(chosen.map((id) => [withoutZone(id), id]));
     // A movable MAC's owner is identified by the switch port, which another process reports, so its replies are
     // processed after a delay.
     const take = (given: AddressOwnerProbeReport): void => {
+      if ('who' in given) given.who = ids.get(given.who) ?? given.who;
       if ('mac' in given && this.#ports?.isTracked(given.mac))
         setTimeout(() => this.#watch.handleReport(name, given), REPORT_DELAY_MS);
       else this.#watch.handleReport(name, given);

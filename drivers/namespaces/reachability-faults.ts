@@ -1,4 +1,5 @@
 /** Injects the faults that cut off clients or probes, while every link, daemon and local health check still works. */
+import { withoutZone } from '../../src/core/wire/ip.js';
 import { MAC_ZERO } from '../../src/core/wire/mac.js';
 import { floatingAddresses } from '../scenario/floating.js';
 import type { ReachabilityFault, Scenario } from '../scenario/scenario.js';
@@ -27,7 +28,7 @@ export async function injectReachabilityFault(
     await load(`${table} {`, 'chain fault {', `type filter hook ${hook} priority 0`, ...rules, '}', '}');
     return () => load(`delete ${table}`);
   };
-  const addresses = floatingAddresses(scenario).map(({ address }) => address);
+  const addresses = floatingAddresses(scenario).map(({ address }) => withoutZone(address));
   const isIpv6 = (address: string): boolean => address.includes(':');
   const to = (address: string): string => `${isIpv6(address) ? 'ip6' : 'ip'} daddr ${address}`;
   const checks = addresses.map((address) => `${to(address)} ${SYN}`);

@@ -1,9 +1,10 @@
 /** Extracts the floating addresses from a scenario's configuration file, even if a daemon would reject that file. */
+import { withZone } from '../../src/core/wire/ip.js';
 import type { Scenario } from './scenario.js';
 
 export interface ScenarioFloatingAddress {
   package: string;
-  /** The IP address without its prefix length. */
+  /** The IP address without its prefix length. A link-local one has its network as the zone. */
   address: string;
   net: string;
   /** The address's own MAC, if it has one. */
@@ -30,7 +31,7 @@ export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[]
         : [
             {
               package: name,
-              address: address.split('/')[0]!,
+              address: withZone(address.split('/')[0]!, net),
               net,
               ...(mac !== undefined && { mac: mac.toLowerCase() }),
             },

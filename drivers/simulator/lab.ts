@@ -9,12 +9,13 @@
  * network.ts builds the simulation, faults.ts injects faults into it, and trace.ts records what happens.
  */
 import type { Cluster } from '../../src/config/cluster.js';
+import { floatingAddressIds } from '../../src/core/takeover/floating-address.js';
+import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
 import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { Ms, Route } from '../../src/core/input.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
-import { floatingAddressStrings } from '../../src/core/takeover/floating-address.js';
 import type {
   ObservedAnnouncement,
   CommandResult,
@@ -39,7 +40,6 @@ import { buildNetwork, hasDiskArbiter, isArbiterUsable, createClonedHost, type N
 import { MacLocationTracker } from './network/port-watch.js';
 import { SimulatedKeys } from './daemon/key-file.js';
 import { simulateKeygen } from './daemon/keygen.js';
-import { isLinkLocal } from './kernel/prefix.js';
 import { SimulatedProviderCommands } from './provider/provider-commands.js';
 import { connectProvider, trackTranslatedAddresses } from './provider/provider-network.js';
 import { SimulatedFlightRecordings } from './daemon/recordings.js';
@@ -146,7 +146,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     const all = [...clusters.values(), ...later, ...files.applicable()];
     connectProvider(this.#network, scenario, all);
     for (const [name, host] of hosts) this.#createDaemon(name, host, clusters.get(name)!);
-    const floating = [...new Set(all.flatMap(floatingAddressStrings))];
+    const floating = [...new Set(all.flatMap(floatingAddressIds))];
     this.#watcher = new AddressOwnerWatcher(sim, hosts, floating, this.#network);
     sim.clock.runUntil(SETTLE_MS);
   }

@@ -3,6 +3,7 @@
  * have the address on a NIC and allow it through their nftables rules. A provider address that is on no NIC belongs to
  * the host to which the provider directs it, if its package runs there.
  */
+import { withoutZone } from '../../src/core/wire/ip.js';
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import { Port } from './network/bridge.js';
 import type { Cable } from './network/cable.js';
@@ -145,8 +146,14 @@ export class AddressOwnerWatcher {
  */
 function answers(host: Host, address: string): boolean {
   if (!host.powered || !host.gate.acceptsNewTraffic(address)) return false;
-  for (const nic of host.nics.values()) if (nic.admin && nic.has(address) && cableOf(nic)?.closed !== true) return true;
+  for (const nic of host.nics.values())
+    if (nic.admin && isOn(host, nic, address) && cableOf(nic)?.closed !== true) return true;
   return false;
+}
+
+function isOn(host: Host, nic: Nic, id: string): boolean {
+  const address = withoutZone(id);
+  return nic.has(address) && host.gate.idOn(nic.name, address) === id;
 }
 
 function cableOf(nic: Nic): Cable | null | undefined {
@@ -156,7 +163,7 @@ function cableOf(nic: Nic): Cable | null | undefined {
 function isVisibleToClients(host: Host, address: string): boolean {
   for (const nic of host.nics.values()) {
     const { cable } = nic instanceof Macvlan ? nic.below : nic;
-    if (!nic.has(address) || !cable?.passes(0) || !cable.passes(1)) continue;
+    if (!isOn(host, nic, address) || !cable?.passes(0) || !cable.passes(1)) continue;
     if (!cable.ends.some((end) => end instanceof Port && end.bridge.mute)) return true;
   }
   return false;

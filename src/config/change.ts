@@ -4,6 +4,7 @@
  */
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
 import type { ConfigChangeImpact } from '../core/configured/revision.js';
+import { isLinkLocal, withZone } from '../core/wire/ip.js';
 import { configuredArbiter } from './model/arbiter.js';
 import type { Cluster, Package, PackageResource } from './cluster.js';
 import { reservedNodeNameProblem } from './rules/reserved-names.js';
@@ -43,6 +44,7 @@ export function computeConfigChange(before: Cluster, after: Cluster): ConfigChan
       (before.quorum === 'none') !== (after.quorum === 'none') && {
         quorum: before.quorum === 'none' ? 'begins' : 'ends',
       }),
+    ...([...floatingAddressMap(after).keys()].some(isLinkLocal) && { hasLinkLocal: true }),
     hasOtherArbiter: !isJsonEqual(configuredArbiter(before), configuredArbiter(after)),
     hasOtherAgents: !isJsonEqual(before.fenceAgents, after.fenceAgents),
   };
@@ -150,12 +152,12 @@ export function haveProgramsChanged(before: Package, after: Package | undefined)
   return after === undefined || !isJsonEqual(programs(before), programs(after));
 }
 
-/** Returns all floating addresses with their packages, keyed by address. */
+/** Returns all floating addresses with their packages, keyed by address. A link-local key has its network as the zone. */
 export function floatingAddressMap({ packages }: Cluster): Map<string, Floating> {
   const all = packages.flatMap(({ name, resources }) =>
     resources.flatMap((resource) => (resource.kind === 'address' ? { ...resource, package: name } : [])),
   );
-  return new Map(all.map((floating) => [floating.address.address, floating]));
+  return new Map(all.map((floating) => [withZone(floating.address.address, floating.net), floating]));
 }
 
 function stationaryAddresses({ nodes }: Cluster): string[] {
@@ -169,8 +171,7 @@ function stationaryAddresses({ nodes }: Cluster): string[] {
 function reassignedAddresses(before: Cluster, after: Cluster): string[] {
   const former = floatingAddressMap(before);
   const macs = new Map([...former.values()].map(({ mac, package: owner }) => [mac, owner]));
-  const wasOthers = ({ address, mac, package: owner }: Floating): boolean =>
-    (former.get(address.address)?.package ?? owner) !== owner ||
-    (mac !== undefined && (macs.get(mac) ?? owner) !== owner);
-  return [...floatingAddressMap(after).values()].filter(wasOthers).map(({ address }) => address.address);
+  const wasOthers = ([id, { mac, package: owner }]: [string, Floating]): boolean =>
+    (former.get(id)?.package ?? owner) !== owner || (mac !== undefined && (macs.get(mac) ?? owner) !== owner);
+  return [...floatingAddressMap(after)].filter(wasOthers).map(([id]) => id);
 }

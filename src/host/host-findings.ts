@@ -1,5 +1,6 @@
 /** Pure functions that compare the configuration with one host, and find the NICs that cannot do what it requires. */
 import { isRoutedNet } from '../core/configured/routed.js';
+import { isLinkLocal, withZone } from '../core/wire/ip.js';
 import { isMacvlanName } from '../core/wire/macvlan.js';
 import type { Cluster, ClusterNode, NodeNet } from '../config/cluster.js';
 import { closestMatch } from '../config/problem.js';
@@ -149,11 +150,11 @@ function checkPermanentFloatingAddresses(
     .flatMap((hostNic) =>
       hostNic.addresses.flatMap((address): NicFinding[] => {
         const { nic } = hostNic;
-        const owner = findFloatingAddress(cluster, address.address)?.package;
+        const owner = findFloatingAddress(cluster, withZone(address.address, net.net))?.package;
         if (owner === undefined || address.validS !== undefined) return [];
         const shown = formatHostAddress(address);
         const [at, whose] = [{ nic, net: net.net }, `the virtual IP of package ${owner}`];
-        if (hasOwn(address.family, net)) {
+        if (address.linkLocal || hasOwn(address.family, net)) {
           const text = `${shown} is configured permanently on ${nic}, but it is ${whose}, which only baton should assign`;
           const fix = `if keepalived is serving it, run "baton cutover"; otherwise remove it from this host's network configuration, and batond will take it over when it starts`;
           return [{ ...at, what: 'service-address', severity: 'warning', text, fix }];
@@ -219,7 +220,7 @@ function checkFloatingOnOtherNics(cluster: Cluster, mine: readonly string[], hos
   return floatingAddresses(cluster).flatMap(({ package: name, net, prefix: { address } }) =>
     unexpected
       .filter(({ silent }) => !silent || isRoutedNet(cluster, net))
-      .filter(({ addresses }) => addresses.some((it) => it.address === address))
+      .filter(({ addresses }) => addresses.some((it) => it.address === address && !it.linkLocal))
       .map(({ nic }): NicFinding => {
         const text = `the virtual IP ${address} of package ${name} was added to ${nic} outside baton, and baton's nftables rules drop its traffic whenever this node is not the active node`;
         const fix = isRoutedNet(cluster, net)
@@ -236,6 +237,7 @@ function checkOwnPingTargets(net: NodeNet, cluster: Cluster, host: readonly Host
   return [...(net.targets ?? []), ...targets].flatMap(({ address }) =>
     host
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
+      .filter(({ nic }) => !isLinkLocal(address) || [net.primary, ...net.standby].includes(nic))
       .map(({ nic }): NicFinding => {
         const text = `the ping target ${address} of network ${net.net} is this host's own address on ${nic}`;
         return {

@@ -14,6 +14,7 @@ import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
 import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
 import { parseFault } from '../../drivers/scenario/fault.js';
+import { withoutZone } from '../core/wire/ip.js';
 import { beginsWithExpectedText } from './earlier-wording.js';
 import { formatConvergenceProblem, findConvergenceProblems, type ConvergenceProblem } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
@@ -336,7 +337,7 @@ export function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenario: Sc
   const floating = floatingAddresses(scenario);
   for (const [address, bound] of Object.entries(scenario.always.outage)) {
     const boundMs = typeof bound === 'number' ? bound : bound[lab.name];
-    const floats = floating.some((one) => one.address === address);
+    const floats = floating.some((one) => withoutZone(one.address) === address);
     const probes = lab
       .probes()
       .filter((probe) => probe.address === address)

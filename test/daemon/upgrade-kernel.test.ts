@@ -1,6 +1,6 @@
 /** Upgrades a cluster of each release node by node, with real daemons, as docs/operating/upgrading.md describes. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
@@ -213,5 +213,38 @@ test.skipIf(whyReleasesUnavailable())(
   async () => {
     const digests = Object.fromEntries(RELEASES.map((release) => [release, digestsComputedBy(release)]));
     await expect(`${JSON.stringify(digests, null, 2)}\n`).toMatchFileSnapshot('../config/released-digests.json');
+  },
+);
+
+test.skipIf(reason)(
+  'a link-local virtual IP is refused until the last 0.5.0 node is upgraded',
+  { tags: 'release' },
+  async ({ onTestFinished }) => {
+    const lab = new NamespacesLab();
+    onTestFinished(() => lab.destroy());
+    const { holds, waitForQuorum } = controlsOf(lab);
+    const packages = { web: { nodes: NODES, resources: [{ address: ADDRESS, net: 'public' }] } };
+    await lab.build(plainNetwork(NODES, [ADDRESS], { packages }));
+    lab.install('gamma', buildRelease('0.5.0'));
+    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+    lab.begin();
+    await holds('alpha');
+    await waitForQuorum();
+    const file = lab.pathOf('alpha', 'cluster.yaml');
+    const apply = () => lab.runCommand('alpha', ['apply', `${file}.new`]);
+    writeFileSync(`${file}.new`, readFileSync(file, 'utf8').replace(ADDRESS, 'fe80::1'));
+    const online = await apply();
+    await lab.injectFault({ fault: 'stop', node: 'gamma' });
+    for (const { code, stdout, stderr } of [online, await apply()]) {
+      expect((stdout + stderr).replace(/[\s›]+/g, ' ')).toContain('but gamma has 0.5.0');
+      expect(code).not.toBe(0);
+    }
+    lab.install('gamma');
+    await lab.clearFault({ fault: 'stop', node: 'gamma' });
+    await waitForQuorum();
+    expect(await apply()).toMatchObject({ code: 0 });
+    await expect
+      .poll(() => String(execFileSync('ip', ['-n', lab.namespaceOf('alpha'), 'address'])))
+      .toContain('fe80::1/64');
   },
 );

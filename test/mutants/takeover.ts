@@ -168,7 +168,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/floating/former-config.ts',
-        find: '      .filter((address) => isFormerFloatingAddress(context, address))\n',
+        find: '      .filter((address) => isFormerFloatingAddress(context, address, addressIdOn(env, nic, address.local)))\n',
         replace: '      .filter(() => false)\n',
       },
     ],

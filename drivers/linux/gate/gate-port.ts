@@ -12,6 +12,7 @@
 import type { Action } from '../../../src/core/action.js';
 import type { Input, Ms } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
+import type { NetInterface } from '../../../src/core/takeover/floating-interfaces.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
 import type { ThreadPort } from '../runtime/thread-port.js';
 
@@ -23,8 +24,10 @@ export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }> |
  * but an open gate from an earlier run with the same rules stays open until its lease ends (rule N7).
  */
 export interface GateConfig {
-  /** All floating addresses in the configuration file, in canonical form. */
+  /** All floating addresses in the configuration file, by their `id`. */
   addresses: readonly string[];
+  /** The interfaces of each network. A link-local address is covered only on those of its own network. */
+  zones?: readonly NetInterface[];
   /**
    * This node's NICs that belong to a network, and the macvlans on them. Only on these interfaces could two nodes
    * answer for one address.

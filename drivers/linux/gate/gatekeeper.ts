@@ -5,6 +5,7 @@
  */
 import type { GateOutcome, Ms } from '../../../src/core/input.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
+import { isLinkLocal, withZone } from '../../../src/core/wire/ip.js';
 import {
   generateGateTransactions,
   type GateTransactionResult,
@@ -75,6 +76,7 @@ export interface GatekeeperOptions {
 
 export class GateTableWriter {
   #configuredLists: GateConfigLists;
+  #zones: NonNullable<GateConfig['zones']>;
   /** The configured addresses that the rules do not cover yet, because other software is serving them. */
   #ungated: readonly string[];
   /**
@@ -123,6 +125,7 @@ export class GateTableWriter {
   constructor(config: GateConfig, options: GatekeeperOptions = {}) {
     const { addresses, renewLateMaxMs, ungated = [] } = config;
     this.#ungated = ungated.filter((address) => addresses.includes(address));
+    this.#zones = config.zones ?? [];
     this.#configuredLists = this.#listsOf(config);
     this.#lists = this.#configuredLists;
     this.#probedAddresses = config.probedAddresses ?? {};
@@ -188,6 +191,7 @@ export class GateTableWriter {
       ...new Set([...before[list], ...this.#configuredLists[list]]),
     ];
     this.#ungated = this.#ungated.filter((address) => addresses.includes(address));
+    this.#zones = config.zones ?? [];
     this.#configuredLists = this.#listsOf(config);
     this.#lists = { floating: both('floating'), nic: both('nic'), probe: both('probe') };
     this.#probedAddresses = config.probedAddresses ?? {};
@@ -201,15 +205,27 @@ export class GateTableWriter {
 
   #listsOf({ addresses, nics, probePorts = [] }: GateConfig): GateConfigLists {
     return {
-      floating: [...new Set(addresses)].filter((address) => !this.#ungated.includes(address)),
+      floating: [...new Set(this.#onInterfaces(addresses.filter((address) => !this.#ungated.includes(address))))],
       nic: [...new Set(nics)],
       probe: [...new Set(probePorts)].map(String),
     };
   }
 
+  /** Replaces a link-local address such as `fe80::1%lan` with one entry for each interface, such as `fe80::1%eth0`. */
+  #onInterfaces(ids: readonly string[]): readonly string[] {
+    if (!ids.some(isLinkLocal)) return ids;
+    const entries = ids.flatMap((id) => {
+      const [address = '', zone] = id.split('%');
+      return zone === undefined
+        ? id
+        : this.#zones.flatMap(({ net, nic }) => (net === zone ? withZone(address, nic) : []));
+    });
+    return [...new Set(entries)];
+  }
+
   /** Extends the rules to the ungated addresses other than `still`. Throws `NetlinkError`. */
   async gateAllExcept(still: readonly string[]): Promise<void> {
-    const added = this.#ungated.filter((address) => !still.includes(address));
+    const added = this.#onInterfaces(this.#ungated.filter((address) => !still.includes(address)));
     if (added.length === 0) return;
     const extend = (lists: GateConfigLists): GateConfigLists => ({
       ...lists,
@@ -406,7 +422,7 @@ export class GateTableWriter {
   async #transact(asked: GateTransaction): Promise<GateTransactionResult> {
     switch (asked.do) {
       case 'arm':
-        await this.#prepare(asked.held, asked.relays);
+        await this.#prepare(this.#onInterfaces(asked.held), asked.relays);
         await this.#session.commit(this.#renewal.arm(asked.forMs));
         this.commits++;
         this.#between('armed');
@@ -439,7 +455,8 @@ export class GateTableWriter {
     this.#renewal.prepare(isHeldNew ? held : null, this.relays.prepare(relays));
   }
 
-  async #act(held: readonly string[], relays: readonly GateRelay[], remainderMs: Ms): Promise<GateTransactionResult> {
+  async #act(ids: readonly string[], relays: readonly GateRelay[], remainderMs: Ms): Promise<GateTransactionResult> {
+    const held = this.#onInterfaces(ids);
     const wanted = addressSetKey(held);
     const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held, this.relays.prepare(relays));
     try {
@@ -455,7 +472,7 @@ export class GateTableWriter {
     this.#held = wanted;
     this.relays.written(held);
     await this.#dropLeftovers();
-    await this.#writeServedPorts(held);
+    await this.#writeServedPorts(ids);
     return 'done';
   }
 

@@ -3,6 +3,7 @@
  * about. A set lookup costs as much as a hook, so these rules depend on the configuration: a rule that cannot match is
  * left out, and a comparison that the kernel evaluates inline precedes each lookup.
  */
+import { isLinkLocal, withoutZone } from '../../../src/core/wire/ip.js';
 import { MACVLAN_PREFIX } from '../../../src/core/wire/macvlan.js';
 import { ipTextToBytes } from '../netlink/address-text.js';
 import type { NftChain } from '../netlink/nftables.js';
@@ -25,6 +26,7 @@ import {
   tcpFlags,
   type IpFamily,
   type Rule,
+  isNotIn,
 } from './rule-parts.js';
 
 /**
@@ -81,9 +83,24 @@ export function hookChains({ floating, probe }: GateConfigLists): NftChain[] {
       ...[...ip.inInet, ip[end], isIn(`floating${ip.version}`)],
       ...jump(`${chain}${ip.version}`),
     ]);
+  const linkLocal = floating.filter(isLinkLocal).flatMap((entry) => ipTextToBytes(withoutZone(entry)) ?? []);
+  const guardLinkLocal = (address: NftPayloadField, nic: number): Rule[] => {
+    if (linkLocal.length === 0) return [];
+    const key: Rule = [address, { do: 'meta', key: nic, into: 2 }];
+    const isFloating = [...resembles(address, linkLocal), ...ofIp6, ...key, isIn('floating_link')];
+    return [
+      [...isFloating, ...key, isNotIn('held_link'), ...drop],
+      [...isFloating, ...dropWithoutLease],
+    ];
+  };
   return [
     { name: 'in', hook: HOOK.prerouting, priority: -400, rules: ifFloating('destination', 'in') },
-    { name: 'local', hook: HOOK.input, priority: -400, rules: ifFloating('destination', 'local', byVrf) },
+    {
+      name: 'local',
+      hook: HOOK.input,
+      priority: -400,
+      rules: [...ifFloating('destination', 'local', byVrf), ...guardLinkLocal(IPV6.destination, NFT_META_KEY.inNic)],
+    },
     // This priority runs before IPVS translates the replies of a server behind this host.
     { name: 'through', hook: HOOK.forward, priority: -400, rules: ifFloating('source', 'through') },
     {
@@ -92,6 +109,7 @@ export function hookChains({ floating, probe }: GateConfigLists): NftChain[] {
       priority: -400,
       rules: [
         ...ifFloating('source', 'out'),
+        ...guardLinkLocal(IPV6.source, NFT_META_KEY.outNic),
         ...(families.includes(IPV6) ? [[...ofAdvertisement, ...jump('target6')]] : []),
         [...byMacvlan, ...dropWithoutLease],
         ...(probe.length > 0

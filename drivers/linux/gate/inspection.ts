@@ -1,7 +1,6 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
 import type { Ms } from '../../../src/core/input.js';
 import { belongsToClientRules, rulesWhileCounting } from '../clients/rules.js';
-import { ipBytesToText } from '../netlink/address-text.js';
 import {
   decodeChain,
   decodeElements,
@@ -36,6 +35,7 @@ import {
   type GateTable,
   type GateListName,
   type GateTableRepairs,
+  addressFromSetKey,
 } from './rules.js';
 
 export interface GateInspection {
@@ -165,16 +165,23 @@ export async function gateListMatchesKernelSets(
   return true;
 }
 
+/** The tables of an earlier version lack some sets. */
+async function readerOfExistingSets(session: Dumping): Promise<(...sets: string[]) => Promise<DumpedSetElement[]>> {
+  const existingSets = await dumpSets(session, INET_GATE_TABLE);
+  return (...sets) =>
+    dumpSetElements(session, INET_GATE_TABLE, ...sets.filter((set) => existingSets.some(({ name }) => name === set)));
+}
+
 /**
  * Reads the configured lists from the kernel's sets, regardless of the rules. A missing set counts as empty.
  * Throws `NetlinkError`.
  */
 export async function readGateLists(session: Dumping): Promise<GateConfigLists> {
-  const existingSets = await dumpSets(session, INET_GATE_TABLE);
-  const elementsIn = (...sets: string[]): Promise<DumpedSetElement[]> =>
-    dumpSetElements(session, INET_GATE_TABLE, ...sets.filter((set) => existingSets.some(({ name }) => name === set)));
+  const elementsIn = await readerOfExistingSets(session);
   return {
-    floating: (await elementsIn('floating4', 'floating6')).flatMap(({ key }) => ipBytesToText(key) ?? []),
+    floating: (await elementsIn('floating4', 'floating6', 'floating_link')).flatMap(
+      ({ key }) => addressFromSetKey(key) ?? [],
+    ),
     nic: (await elementsIn('nic')).map(({ key }) => nicNameFromSetKey(key)),
     probe: (await elementsIn('probe')).map(({ key }) => String(key.readUInt16BE())),
   };
@@ -185,14 +192,15 @@ export async function readGateLists(session: Dumping): Promise<GateConfigLists> 
  * `NetlinkError`.
  */
 export async function readGateLease(session: Dumping): Promise<{ held: string[]; leftMs: Ms }> {
-  const held = await dumpSetElements(session, INET_GATE_TABLE, 'held4', 'held6');
+  const elementsIn = await readerOfExistingSets(session);
+  const held = await elementsIn('held4', 'held6', 'held_link');
   const leases = [
     ...(await dumpSetElements(session, INET_GATE_TABLE, 'lease')),
     ...(await dumpSetElements(session, ARP_GATE_TABLE, 'lease')),
   ];
   const left = leases.filter(({ key }) => Object.values(LEASE_ETHERTYPES).some((protocol) => protocol.equals(key)));
   return {
-    held: held.flatMap(({ key }) => ipBytesToText(key) ?? []),
+    held: held.flatMap(({ key }) => addressFromSetKey(key) ?? []),
     leftMs: Math.max(0, ...left.map(({ leftMs }) => leftMs ?? Infinity)),
   };
 }

@@ -15,7 +15,7 @@ import { createGateTables, GATE_TABLES } from './rules.js';
 /** Only a node that serves without a lease (rules K2, O2) opens its gate for longer than this. */
 const UNLEASED_MIN_MS: Ms = 86_400_000;
 /** The sets whose elements neither come from the configuration nor expire. */
-const COPIED_SETS: readonly string[] = ['held4', 'held6', 'real4', 'real6', 'served'];
+const COPIED_SETS: readonly string[] = ['held4', 'held6', 'held_link', 'real4', 'real6', 'served'];
 
 /**
  * Returns the transaction that recreates the tables with these flags and without relays. It returns null while a lease

@@ -28,6 +28,10 @@
  * nothing listens on them, and Azure removes a backend at the first reset. Under a lease, the hook therefore drops
  * resets from the ports in `served`, whose packages this node holds, and the load balancer repeats its SYN.
  *
+ * A link-local address is listed with each of its interfaces, in `floating_link` and `held_link`, because another link may
+ * have the same address. It is never routed, and it is the source of its own neighbor advertisements, so the input and
+ * output hooks suffice.
+ *
  * While batond runs, admitted packets continue from the `in` and `post` chains to the counters of `clients/rules.ts`.
  *
  * During a relayed move, some IP packets pass although their address is not in `held` (`relay-exemptions.ts`).
@@ -35,7 +39,8 @@
  * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that
  * may not need it, and IPVS translates without it.
  */
-import { ipTextToBytes } from '../netlink/address-text.js';
+import { isLinkLocal, withZone } from '../../../src/core/wire/ip.js';
+import { ipTextToBytes, ipBytesToText } from '../netlink/address-text.js';
 import {
   addElements,
   deleteSet,
@@ -76,6 +81,7 @@ import {
   TYPE,
   type IpFamily,
   type Rule,
+  typeOfKey,
 } from './rule-parts.js';
 
 export interface GateTableContents {
@@ -173,6 +179,9 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
 
 const sets4 = [plain('floating4', TYPE.ipv4, 4), plain('held4', TYPE.ipv4, 4), LEASE_SET];
 const sets6 = [plain('floating6', TYPE.ipv6, 16), plain('held6', TYPE.ipv6, 16)];
+const setsOfLinkLocal = ['floating_link', 'held_link'].map((name) =>
+  plain(name, typeOfKey(TYPE.ipv6, TYPE.nicName), IPV6.addressBytes + NIC_NAME_BYTES),
+);
 const setsOfReal = [plain('real4', TYPE.ipv4, 4), plain('real6', TYPE.ipv6, 16)];
 const setsOfPassing = [setOfFlows('passing4', IPV4), setOfFlows('passing6', IPV6)].map((set) =>
   dynamic(set, PASSING_MAX),
@@ -200,6 +209,7 @@ export const INET_GATE_TABLE: GateTable = {
   sets: [
     ...sets4,
     ...sets6,
+    ...setsOfLinkLocal,
     ...setsOfReal,
     ...setsOfPassing,
     ...EXEMPTION_SETS,
@@ -243,7 +253,19 @@ export function nftSetsForGateList(
     { table: INET_GATE_TABLE, set: `${list}6`, keys: ip6 },
   ];
   if (list === 'real') return ofPackets;
-  return [{ table: ARP_GATE_TABLE, set: `${list}4`, keys: ip }, ...ofPackets];
+  const ofLinks = { table: INET_GATE_TABLE, set: `${list}_link`, keys: names.filter(isLinkLocal).map(linkLocalKey) };
+  return [{ table: ARP_GATE_TABLE, set: `${list}4`, keys: ip }, ...ofPackets, ofLinks];
+}
+
+function linkLocalKey(entry: string): Buffer {
+  const [address = '', nic = ''] = entry.split('%');
+  return Buffer.concat([ipTextToBytes(address)!, nicKey(nic)]);
+}
+
+/** Decodes a key of the lists `floating` and `held`. A link-local address has its interface as the zone. */
+export function addressFromSetKey(key: Buffer): string | null {
+  const address = ipBytesToText(key.subarray(0, IPV6.addressBytes));
+  return address && withZone(address, nicNameFromSetKey(key.subarray(IPV6.addressBytes)));
 }
 
 function nicKey(name: string): Buffer {

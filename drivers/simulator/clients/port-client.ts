@@ -2,9 +2,8 @@
 import type { Package } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
+import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
-import { isLinkLocal } from '../kernel/prefix.js';
 import { clientPortsOf, packagesByAddress, serviceOnPort } from './service-ports.js';
 import type { Packet, ServiceAnswer } from '../wire.js';
 

@@ -3,12 +3,15 @@ import type { CheckTarget, Package } from '../../../src/config/cluster.js';
 import { endpointOfCheck, loopbackAddresses } from '../../../src/config/model/check-endpoint.js';
 import { memoizeByObject } from '../../../src/core/base/computed-once.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
 
 export type ClientPort = Omit<ServicePort, 'address'>;
 
-/** Returns the addresses at which clients use the package. */
+/** Returns the addresses at which clients use the package. A link-local one is only their next hop. */
 export function clientAddressesOf({ resources, providerAddresses = [] }: Package): string[] {
-  const virtual = resources.flatMap((it) => (it.kind === 'address' ? it.address.address : []));
+  const virtual = resources.flatMap((it) =>
+    it.kind === 'address' && !isLinkLocal(it.address.address) ? it.address.address : [],
+  );
   return [...new Set([...virtual, ...providerAddresses.map(({ address }) => address)])];
 }
 

@@ -17,10 +17,10 @@ import { Node } from '../../../src/core/node.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
 import type { RunningConfig } from '../../../src/core/configured/revision.js';
+import { floatingAddressIds } from '../../../src/core/takeover/floating-address.js';
 import { requiredArpFilterLevel } from '../../../src/core/takeover/frame-filter.js';
-import { floatingAddressStrings } from '../../../src/core/takeover/floating-address.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';
-import { requiredMacvlans } from '../../../src/core/takeover/floating-interfaces.js';
+import { requiredMacvlans, addressIdOn } from '../../../src/core/takeover/floating-interfaces.js';
 import { packageVersion } from '../../../src/config/version.js';
 import { SimulatedEtcdClient, type ArbiterConnection } from '../arbiter/arbiter-calls.js';
 import type { AgentChannel } from '../../agent/agent-port.js';
@@ -492,12 +492,14 @@ function driverConfigFor(cluster: Cluster, name: string): SimulatorDriverConfig 
 
 function buildWiring(cluster: Cluster, name: string): SocketAndGateSettings {
   const heartbeats = new Set(cluster.nets.filter((net) => net.heartbeat).map((net) => net.name));
-  const nets = cluster.nodes.find((node) => node.name === name)?.nets.filter(({ net }) => heartbeats.has(net)) ?? [];
+  const self = cluster.nodes.find((node) => node.name === name);
+  const nets = self?.nets.filter(({ net }) => heartbeats.has(net)) ?? [];
   const listens = new Set(nets.flatMap((net) => net.addresses.map(({ address }) => address)));
   return {
     listens,
     port: cluster.port,
+    idOn: (nic, address) => (self ? addressIdOn({ cluster, self }, nic, address) : address),
     arp: requiredArpFilterLevel(cluster),
-    ...(usesGate(cluster) && { floating: floatingAddressStrings(cluster) }),
+    ...(usesGate(cluster) && { floating: floatingAddressIds(cluster) }),
   };
 }

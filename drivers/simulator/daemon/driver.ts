@@ -59,6 +59,7 @@ export interface SocketAndGateSettings {
    * is no gate.
    */
   floating?: readonly string[];
+  idOn: Host['gate']['idOn'];
 }
 
 /** All driver settings that are derived from the configuration file. */
@@ -153,7 +154,8 @@ export class SimulatorDriver implements Driver {
       },
     });
     this.#clients = new SimulatedClientCounter(host, this, () => this.#options.packages ?? []);
-    const { floating } = options.wiring;
+    const { floating, idOn } = options.wiring;
+    options.host.gate.idOn = idOn;
     this.#gate = floating === undefined ? null : this.#createGateWorker(floating);
   }
 
@@ -180,6 +182,7 @@ export class SimulatorDriver implements Driver {
     this.#options = { ...this.#options, ...next };
     this.#watched = [...next.nics, ...next.macvlans];
     for (const nic of this.#carriers.keys()) if (!next.nics.includes(nic)) this.#carriers.delete(nic);
+    this.#options.host.gate.idOn = next.wiring.idOn;
     this.#gate?.applyConfig(next.wiring.floating ?? [], next.timing.renewLateMaxMs);
     this.#scheduleCarrierPoll();
   }

@@ -6,11 +6,10 @@ import type { Package } from '../../../src/config/cluster.js';
 import { endpointOfCheck } from '../../../src/config/model/check-endpoint.js';
 import type { CheckFailure, Ms } from '../../../src/core/input.js';
 import type { ProbeAction, ProbeInput } from '../../../src/core/io/probe-io.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
+import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { AgentChannelInput, HealthCheckResultInput, RunHealthCheckAction } from '../../agent/agent-port.js';
 import type { Host } from '../host/host.js';
 import { runLocalCheck } from './local-check.js';
-import { isLinkLocal } from '../kernel/prefix.js';
 import { clientAddressesOf, protocolOf, serviceOnPort } from '../clients/service-ports.js';
 import type { Packet, ServiceAnswer } from '../wire.js';
 

@@ -4,10 +4,10 @@
  * carrier at startup.
  */
 import type { Address, Ms, Route } from '../../../src/core/input.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress } from '../kernel/addresses.js';
 import type { Host } from './host.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
-import { isLinkLocal } from '../kernel/prefix.js';
 
 const STRIP_MS: Ms = 5;
 const RESTORE_MS: Ms = 20;

@@ -3,7 +3,7 @@
  * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
 import { ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
-import { multicastMacAddress, ipFamily, samePrefix } from '../../../src/core/wire/ip.js';
+import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Ms } from '../../../src/core/input.js';
 import { setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import { Cable, type CableEnd } from '../network/cable.js';
@@ -14,7 +14,6 @@ import { SimulatedBond } from '../kernel/lag.js';
 import { NeighbourTable } from '../kernel/neighbours.js';
 import { Macvlan } from '../kernel/macvlan.js';
 import { IFA_F, Nic } from '../kernel/nic.js';
-import { isLinkLocal } from '../kernel/prefix.js';
 import type { Random } from '../random.js';
 import { Routes } from '../kernel/routes.js';
 import { SimulatedCheckedServices } from './services.js';
@@ -354,7 +353,7 @@ export class Host {
   }
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
-    if (!this.gate.passesOutput(packet)) return;
+    if (!this.gate.passesOutput(nic.name, packet)) return;
     if (!packet.isProbe && !packet.check) this.sim.onTraffic?.({ kind: 'sent', host: this.name, packet });
     for (const tap of this.taps) tap(packet);
     this.#emit(nic, destination, packet);
@@ -394,7 +393,8 @@ export class Host {
       if (this.masquerades) this.#forward(packet);
       return;
     }
-    if (!this.gate.allowsInput(packet) || this.#isFiltered(packet, 'input')) return;
+    if (isLinkLocal(packet.destination) && !nic.has(packet.destination)) return;
+    if (!this.gate.allowsInput(nic.name, packet) || this.#isFiltered(packet, 'input')) return;
     if (!packet.isProbe && !packet.check) this.sim.onTraffic?.({ kind: 'accepted', host: this.name, packet });
     if (packet.segment) {
       if (packet.check) this.#receiveCheck(packet, packet.segment, packet.check);
@@ -408,7 +408,7 @@ export class Host {
       return;
     }
     const answer: Packet = { ...packet, source: packet.destination, destination: packet.source, what: 'echo-answer' };
-    if (packet.serviceMs === undefined) this.send(answer, undefined, nic);
+    if (packet.serviceMs === undefined) this.send(answer, isLinkLocal(answer.source) ? nic : undefined, nic);
     else
       this.sim.clock.after(packet.serviceMs, () => {
         if (this.owns(answer.source)) this.send(answer);

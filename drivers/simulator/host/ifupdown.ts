@@ -4,10 +4,10 @@
  */
 import type { NodeNet } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/input.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import type { Host } from './host.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
-import { isLinkLocal } from '../kernel/prefix.js';
 import type { HealFault } from '../wire.js';
 
 const STEP_MS: Ms = 15;

@@ -2,12 +2,12 @@
  * Simulates what the kernel does when an address is added or deleted, or a NIC is set up or down (net/ipv4/devinet.c,
  * net/ipv6/addrconf.c).
  */
-import { samePrefix } from '../../../src/core/wire/ip.js';
+import { samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Address, Ms } from '../../../src/core/input.js';
 import type { HostClock } from '../host/host-clock.js';
 import type { NeighbourTable } from './neighbours.js';
 import { IFA_F, type Nic } from './nic.js';
-import { isLinkLocal, linkLocalFromMac } from './prefix.js';
+import { linkLocalFromMac } from './prefix.js';
 import type { Random } from '../random.js';
 import type { Errno, Routes } from './routes.js';
 import type { SimulationEnvironment } from '../wire.js';

@@ -33,6 +33,8 @@ export class SimulatedFirewallGate {
   egress = true;
   /** Whether the kernel accepts the rules of relayed moves. */
   canRelay = true;
+  /** Returns the name under which the rules list an address on an interface. The methods below take such names. */
+  idOn: (nic: string, address: string) => string = (_, address) => address;
   readonly #relayRules = new SimulatedRelayRules(() => this.#sim.changed());
   readonly #sim: SimulationEnvironment;
   readonly #clock: HostClock;
@@ -92,14 +94,16 @@ export class SimulatedFirewallGate {
     return this.relays.length > 0 && this.#relayRules.isDraining(address);
   }
 
-  allowsInput({ destination, segment, isForwarded }: Packet): boolean {
+  allowsInput(nic: string, packet: Packet): boolean {
+    const { segment, isForwarded } = packet;
+    const destination = this.idOn(nic, packet.destination);
     if (isForwarded && this.isDraining(destination)) return true;
     return this.acceptsNewTraffic(destination) || this.keepsConnection(destination, segment?.connection);
   }
 
   /** Applies the output rules, and returns whether the packet may be sent. */
-  passesOutput(packet: Packet): boolean {
-    const { source } = packet;
+  passesOutput(nic: string, packet: Packet): boolean {
+    const source = this.idOn(nic, packet.source);
     if (!this.isInstalled && packet.segment?.flag === 'rst') return !this.#isGuardedFromResets(source);
     if (this.relays.length === 0) return this.allowsAddress(source);
     this.#relayRules.track(packet);
@@ -133,12 +137,12 @@ export class SimulatedFirewallGate {
    * Returns whether the frame may be sent. The gate filters ARP frames by their sender address, and neighbor
    * advertisements by their target address.
    */
-  allowsEgress(bytes: Uint8Array): boolean {
+  allowsEgress(nic: string, bytes: Uint8Array): boolean {
     if (this.#floating === null || !this.egress) return true;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     if (etherType === ETHERTYPE_ARP) return this.allowsAddress(readIpv4(bytes, ARP_SENDER_AT));
     if (etherType !== ETHERTYPE_IPV6 || bytes[ICMP6_AT] !== NEIGHBOUR_ADVERTISEMENT) return true;
-    return this.allowsAddress(formatIp(bytes.subarray(NA_TARGET_AT, NA_TARGET_AT + 16)));
+    return this.allowsAddress(this.idOn(nic, formatIp(bytes.subarray(NA_TARGET_AT, NA_TARGET_AT + 16))));
   }
 
   /**

@@ -80,7 +80,7 @@ interface NeighboursHost {
   readonly sim: SimulationEnvironment;
   readonly random: Random;
   readonly nics: ReadonlyMap<string, Nic>;
-  readonly gate: { allowsAddress(address: string): boolean };
+  readonly gate: { allowsAddress(id: string): boolean; idOn(nic: string, address: string): string };
   owns(address: string): boolean;
   answersArp(nic: Nic, address: string): boolean;
   answersSolicitation(nic: Nic, address: string): boolean;
@@ -199,7 +199,7 @@ export class NeighbourTable {
 
   /** Sends the kernel's own reply. It passes the gate's output hooks, which exist even without an egress hook. */
   #reply(nic: Nic, address: string, bytes: Uint8Array): void {
-    if (this.#host.gate.allowsAddress(address)) nic.transmitBytes(bytes);
+    if (this.#host.gate.allowsAddress(this.#host.gate.idOn(nic.name, address))) nic.transmitBytes(bytes);
   }
 
   #receiveAdvertisement(nic: Nic, advertisement: NeighborAdvertisement): void {
@@ -305,7 +305,7 @@ export class NeighbourTable {
     this.#later(entry, RETRANSMIT_MS, () => this.#solicit(entry));
     const source = this.#host.sourceFor(nic, entry.address);
     // The gate drops the kernel's solicitations from a virtual IP that this node does not hold.
-    if (source !== null && !this.#host.gate.allowsAddress(source)) return;
+    if (source !== null && !this.#host.gate.allowsAddress(this.#host.gate.idOn(nic.name, source))) return;
     const bytes = this.#buildSolicitation(nic, entry.address, source);
     if (entry.state === NUD.probe) writeMac(bytes, 0, entry.mac);
     nic.transmitBytes(bytes);

@@ -175,7 +175,7 @@ export class Nic implements CableEnd {
 
   /** Transmits one raw frame, unless baton's nftables rules block it. */
   transmitBytes(bytes: Uint8Array): void {
-    if (!this.host.gate.allowsEgress(bytes)) return;
+    if (!this.host.gate.allowsEgress(this.name, bytes)) return;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     const { onSpoken } = this.host.sim;
     if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6))

@@ -32,10 +32,6 @@ export function networkPrefix(address: string, length: number): string {
   return `${formatIp(bytes)}/${length}`;
 }
 
-export function isLinkLocal(address: string): boolean {
-  return /^fe[89ab]/.test(address);
-}
-
 /** Returns the link-local address that the kernel derives from a MAC (RFC 4291 appendix A). */
 export function linkLocalFromMac(mac: string): string {
   const octets = mac.split(':').map((octet) => parseInt(octet, 16));

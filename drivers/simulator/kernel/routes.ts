@@ -3,8 +3,9 @@
  * which routes are removed with a NIC or an address.
  */
 import type { NextHop, Route } from '../../../src/core/input.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Nic } from './nic.js';
-import { prefixContains, isLinkLocal, networkPrefix, parseNetwork } from './prefix.js';
+import { prefixContains, networkPrefix, parseNetwork } from './prefix.js';
 
 export type Errno =
   | 'EEXIST'

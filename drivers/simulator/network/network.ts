@@ -3,9 +3,9 @@
  * into them.
  */
 import type { Cluster, Package } from '../../../src/config/cluster.js';
+import { floatingAddressIds } from '../../../src/core/takeover/floating-address.js';
 import type { Scenario } from '../../scenario/scenario.js';
 import { splitTrunkNameIntoSwitches } from '../../scenario/scenario-layout.js';
-import { floatingAddressStrings } from '../../../src/core/takeover/floating-address.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../../route-text.js';
 import { addAddress } from '../kernel/addresses.js';
@@ -134,7 +134,7 @@ export function createClonedHost(network: Network, scenario: Scenario, cluster: 
 function applyBootConfig(host: Host, scenario: Scenario, cluster: Cluster): void {
   const { routes, neighbours, multicast, addressesAtBoot } = scenario.topology;
   const { name } = host;
-  if (usesGate(cluster)) host.gate.install(floatingAddressStrings(cluster));
+  if (usesGate(cluster)) host.gate.install(floatingAddressIds(cluster));
   if (addressesAtBoot) addBootAddresses(host, cluster);
   for (const line of routes[name] ?? []) {
     const code = host.routes.put(parseRoute(line), 'add');

@@ -3,15 +3,16 @@
  * address, and node locks keep the other nodes from taking the addresses.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addressIdOn } from '../../core/takeover/floating-interfaces.js';
 import { readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
 import type { NodeStatus } from '../../core/status.js';
-import { findFloatingAddress, floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { whileHandingBack } from '../../daemon/hooks/keepalived-handover.js';
 import { type HostNic, listHostNics } from '../../host/host.js';
 import { keepalivedConfigHas, longestTimeToMasterMs } from '../../host/keepalived-processes.js';
 import { formatHostAddress } from '../../host/network/address-removal.js';
-import { isAddedOutsideBaton, RELEASED_LIFETIME_S } from '../../host/network/inherited-addresses.js';
+import { isAddedOutsideBaton, RELEASED_LIFETIME_S, findHostVirtualIp } from '../../host/network/inherited-addresses.js';
 import { CommandFailure } from '../command.js';
 import { type BridgedAddress, whileBridged } from './address-bridge.js';
 import {
@@ -35,11 +36,11 @@ const ANNOUNCE_EVERY_MS = 600;
 const KEEP_ADDRESSES_FILE = '/run/systemd/system/batond.service.d/baton-keep-addresses.conf';
 
 /** Returns the virtual IPs that batond has added on this host. */
-function batonAddresses({ cluster }: CutoverContext, host: readonly HostNic[]): BridgedAddress[] {
+function batonAddresses(context: CutoverContext, host: readonly HostNic[]): BridgedAddress[] {
   return host.flatMap((on) => {
     const nic = isMacvlanName(on.nic) ? host.find((one) => one.nic === on.below)! : on;
     return on.addresses
-      .filter((one) => !on.silent && findFloatingAddress(cluster, one.address) && !isAddedOutsideBaton(one))
+      .filter((one) => !on.silent && findHostVirtualIp(context, on, one) && !isAddedOutsideBaton(one))
       .map((one) => ({ address: one.address, nic }));
   });
 }
@@ -53,11 +54,12 @@ export async function giveAddressesToKeepalived(
   addresses: readonly BridgedAddress[],
   stop: () => Promise<void>,
 ): Promise<void> {
-  const places = (host: readonly HostNic[]): { nic: string; address: HostNic['addresses'][number] }[] =>
-    host.flatMap(({ nic, silent, addresses: all }) =>
-      all
-        .filter((one) => !silent && addresses.some(({ address }) => address === one.address))
-        .map((address) => ({ nic, address })),
+  const ids = addresses.map(({ nic, address }) => addressIdOn(context, nic.nic, address));
+  const places = (host: readonly HostNic[]): { id: string; nic: string; address: HostNic['addresses'][number] }[] =>
+    host.flatMap((on) =>
+      on.addresses
+        .map((address) => ({ id: findHostVirtualIp(context, on, address)?.id ?? '', nic: on.nic, address }))
+        .filter(({ id }) => !on.silent && ids.includes(id)),
     );
   await whileBridged(addresses, async (announce) => {
     await stop();
@@ -73,17 +75,15 @@ export async function giveAddressesToKeepalived(
       for (const { nic, address } of before) await deleteAddress(nic, address);
       for (const { nic } of macvlans) await run('ip', 'link', 'delete', nic);
       const obstacle = async (): Promise<string | null> => {
-        const added = places(await listHostNics()).map(({ address }) => address.address);
-        const missing = addresses.find(({ address }) => !added.includes(address));
-        return missing ? `keepalived has not added ${missing.address}` : null;
+        const added = places(await listHostNics()).map(({ id }) => id);
+        const missing = ids.find((id) => !added.includes(id));
+        return missing ? `keepalived has not added ${missing}` : null;
       };
       const { config } = await inspectKeepalived();
       const withinMs = Math.min(context.timeoutMs, START_WAIT_MS + longestTimeToMasterMs(config));
       const untilMaster = (): Promise<void> => waitUntilClear(obstacle, { withinMs, log: context.log });
       // If a package is not active here, keepalived may really promote it, and must then run its scripts.
-      const servesAll = floatingAddresses(context.cluster).every(({ prefix }) =>
-        addresses.some(({ address }) => address === prefix.address),
-      );
+      const servesAll = floatingAddresses(context.cluster).every(({ id }) => ids.includes(id));
       await (servesAll ? startKeepalivedQuietly(untilMaster) : startKeepalived().then(untilMaster));
     } catch (error) {
       const keepalived = await inspectKeepalived();

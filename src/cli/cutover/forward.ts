@@ -41,16 +41,17 @@ interface LiveAddress {
 
 /** Returns the virtual IPs that keepalived serves here. Throws `CommandFailure` if baton cannot adopt them. */
 function findLiveAddresses({ cluster, self }: CutoverContext, host: readonly HostNic[]): LiveAddress[] {
-  const live = virtualIpsAddedOutsideBaton(cluster, host).map(({ nic: on, address }): LiveAddress => {
-    const floating = findFloatingAddress(cluster, address.address)!;
-    const primary = self.nets.find(({ net }) => net === floating.net)?.primary;
-    const nic = host.find((one) => one.nic === primary);
-    if (nic === undefined || (on !== nic && (on.below !== primary || on.kind !== 'macvlan')))
-      throw new CommandFailure(
-        `${address.address} is on ${on.nic}, which is not the primary interface of network ${floating.net} on ${self.name}. Correct the configuration file.`,
-      );
-    return { address, package: floating.package, on, nic };
-  });
+  const live = virtualIpsAddedOutsideBaton({ cluster, self }, host).map(
+    ({ nic: on, address, floating }): LiveAddress => {
+      const primary = self.nets.find(({ net }) => net === floating.net)?.primary;
+      const nic = host.find((one) => one.nic === primary);
+      if (nic === undefined || (on !== nic && (on.below !== primary || on.kind !== 'macvlan')))
+        throw new CommandFailure(
+          `${address.address} is on ${on.nic}, which is not the primary interface of network ${floating.net} on ${self.name}. Correct the configuration file.`,
+        );
+      return { address, package: floating.package, on, nic };
+    },
+  );
   for (const name of new Set(live.map((one) => one.package))) {
     if (!cluster.packages.find((pkg) => pkg.name === name)!.nodes.includes(self.name))
       throw new CommandFailure(`this node serves ${name}, but is not one of its nodes in the configuration file.`);

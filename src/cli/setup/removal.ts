@@ -4,10 +4,11 @@ import type { Cluster } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { withZone } from '../../core/wire/ip.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { lockStateDirectory } from '../../daemon/startup/state-lock.js';
-import { listHostNics } from '../../host/host.js';
+import { listHostNics, type HostAddress } from '../../host/host.js';
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
 import { addressRemovalCommand } from '../../host/network/address-removal.js';
 import { DELETE_GATE, readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
@@ -59,15 +60,18 @@ async function readClusterIfAny({ config, stateDir }: Paths): Promise<Cluster | 
 
 async function deleteOwnAddresses(virtualIps: string[], kept: string[], log: (line: string) => void): Promise<void> {
   for (const nic of await listHostNics()) {
-    const own = nic.addresses.filter((it) => virtualIps.includes(it.address) && !isAddedOutsideBaton(it));
+    const isIn = (list: string[], { address }: HostAddress): boolean => list.includes(withZone(address, nic.nic));
+    const own = nic.addresses.filter(
+      (it) => (virtualIps.includes(it.address) || isIn(virtualIps, it)) && !isAddedOutsideBaton(it),
+    );
     for (const address of own) {
       const what = `The virtual IP ${address.address} on ${nic.nic}`;
-      if (kept.includes(address.address)) {
+      if (isIn(kept, address)) {
         const command = addressRemovalCommand(nic, address);
         log(`${what} was left in service, because the cluster is in maintenance mode. To delete it, run: ${command}`);
       } else if (await deleteAddress(nic.nic, address)) log(`${what} was deleted.`);
     }
-    if (isMacvlanName(nic.nic) && !own.some(({ address }) => kept.includes(address)))
+    if (isMacvlanName(nic.nic) && !own.some((address) => isIn(kept, address)))
       await run('ip', 'link', 'delete', nic.nic);
   }
 }
@@ -81,7 +85,7 @@ async function findOtherHolders(cluster: Cluster | null, released: readonly stri
   const routed = cluster === null ? [] : floatingAddresses(cluster).filter(({ net }) => isRoutedNet(cluster, net));
   const present = host.flatMap(({ nic, silent, addresses }) =>
     addresses
-      .filter((it) => released.includes(it.address) && !(hasKeepalived && isAddedOutsideBaton(it)))
+      .filter((it) => released.includes(withZone(it.address, nic)) && !(hasKeepalived && isAddedOutsideBaton(it)))
       .filter(({ address }) => !silent || routed.some(({ prefix }) => prefix.address === address))
       .map(({ address }) => `${address} is still configured on ${nic}`),
   );

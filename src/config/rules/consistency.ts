@@ -3,6 +3,7 @@
  * function.
  */
 import { leaseMs } from '../../core/membership/leases/lease-duration.js';
+import { isLinkLocal, withZone } from '../../core/wire/ip.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../cluster.js';
@@ -129,22 +130,29 @@ function checkSharedSettings(
   return found;
 }
 
-/** Checks that every address appears only once in the file and is valid for a host. */
+/** Checks that every address is valid for a host and appears only once in the file, or on its network if it is link-local. */
 function addresses(cluster: Cluster): ConfigFinding[] {
   const found: ConfigFinding[] = [];
   const seen = new Map<string, string>();
-  const claim = (prefix: IpPrefix, path: ConfigKeyPath, as: string, others: IpPrefix[] = []): void => {
-    const before = seen.get(prefix.address);
+  const claim = (prefix: IpPrefix, net: string, path: ConfigKeyPath, as: string, others: IpPrefix[] = []): void => {
+    const id = withZone(prefix.address, net);
+    const before = seen.get(id);
     if (before !== undefined)
       found.push({ path, text: `${prefix.address} is already ${before}; each address can be used only once` });
-    else seen.set(prefix.address, as);
+    else seen.set(id, as);
     const unfit = whyNotHostAddressInSubnets(prefix, others);
     if (unfit !== null) found.push({ path, text: `${unfit}; use an ordinary unicast host address` });
   };
   for (const node of cluster.nodes) {
     for (const { net, addresses: own } of node.nets) {
       for (const [i, prefix] of own.entries()) {
-        claim(prefix, ['nodes', node.name, net, 'address', i], `the address of node ${node.name} on network ${net}`);
+        const path = ['nodes', node.name, net, 'address', i];
+        claim(prefix, net, path, `the address of node ${node.name} on network ${net}`);
+        if (isLinkLocal(prefix.address))
+          found.push({
+            path,
+            text: `${showPrefix(prefix)} is a link-local address; use an ordinary unicast host address`,
+          });
       }
     }
   }
@@ -155,11 +163,11 @@ function addresses(cluster: Cluster): ConfigFinding[] {
     const key = `${net} ${address.family}`;
     const others = subnets.get(key) ?? firstPrefixPerSubnet(prefixesOn(cluster, net, address.family));
     subnets.set(key, others);
-    claim(address, path, `a virtual IP of package ${name}`, others);
+    claim(address, net, path, `a virtual IP of package ${name}`, others);
   }
-  for (const { at, targets: listed } of pingTargetLists(cluster)) {
+  for (const { net, at, targets: listed } of pingTargetLists(cluster)) {
     for (const [i, target] of listed.entries()) {
-      const before = seen.get(target.address);
+      const before = seen.get(withZone(target.address, net));
       const path: ConfigKeyPath = [...at, i];
       if (before !== undefined)
         found.push({
@@ -196,8 +204,30 @@ function* addressResources(cluster: Cluster) {
   }
 }
 
-function isLinkLocal(address: string): boolean {
-  return /^fe[89ab][0-9a-f]:/.test(address);
+/** Checks that the interface on which a link-local virtual IP appears always tells which network it belongs to. */
+function linkLocalAddresses(cluster: Cluster): ConfigFinding[] {
+  const all = [...addressResources(cluster)].filter(([, , { address }]) => isLinkLocal(address.address));
+  const shareStandby = (first: string, second: string): boolean =>
+    cluster.nodes.some(({ nets }) => {
+      const standbys = nets.flatMap(({ net, standby }) => (net === first || net === second ? standby : []));
+      return new Set(standbys).size < standbys.length;
+    });
+  return all.flatMap(([name, i, resource], position): ConfigFinding[] => {
+    const path = ['packages', name, 'resources', i, 'address'];
+    const { net } = resource;
+    const { address } = resource.address;
+    if (isRoutedNet(cluster, net))
+      return [
+        {
+          path,
+          text: `${address} is link-local, so it cannot move on the routed network ${net}; use a routable address`,
+        },
+      ];
+    const twin = all.slice(0, position).find(([, , it]) => it.address.address === address && shareStandby(it.net, net));
+    if (twin === undefined) return [];
+    const text = `${address} is also on network ${twin[2].net}, which shares a standby with ${net}; use another address, or give each network its own standby`;
+    return [{ path, text }];
+  });
 }
 
 /**
@@ -419,6 +449,7 @@ export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
     ...cluster.nodes.flatMap(checkNodeNics),
     ...checkSharedStandbys(cluster),
     ...addresses(cluster),
+    ...linkLocalAddresses(cluster),
     ...checkFloatingMacs(cluster),
     ...checkAddressLabels(cluster),
     ...checkHealthCheckNodes(cluster),

@@ -1,4 +1,5 @@
 /** Checks that a package with `drain` is one whose connections can stay on the old node during a planned move. */
+import { isLinkLocal } from '../../core/wire/ip.js';
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
@@ -41,6 +42,8 @@ function whyDrainIsUnusable(
     return `the nodes must forward packets to each other during a drain, and network ${unrelayed.name} has relay: false, so a planned move ends the open connections; remove one of the two keys`;
   if (resources.some((resource) => resource.kind === 'address' && resource.mac !== undefined))
     return `a virtual IP of package ${name} has its own MAC address, which only one node can use at a time; remove the mac key or the drain key`;
+  if (resources.some((resource) => resource.kind === 'address' && isLinkLocal(resource.address.address)))
+    return `package ${name} has a link-local virtual IP, which cannot be relayed; remove the drain key`;
   if (answers === 'in-order')
     return 'the virtual IPs can only be relayed together, and answers: in-order starts them one by one; remove one of the two keys';
   const dependent = packages.find((other) => other.dependsOn.includes(name));

@@ -1,4 +1,5 @@
 /** Produces the warnings of `baton check`: settings that are valid but probably do not do what was intended. */
+import { isLinkLocal } from '../../core/wire/ip.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnArgumentsInCheckPaths, warnChecksThatPassOnReplicas } from './check-rules.js';
@@ -184,7 +185,7 @@ function floatingAddresses(cluster: Cluster): ConfigFinding[] {
       const path = ['packages', candidate.name, 'resources', i];
       const found: ConfigFinding[] = [];
       const isOutside = prefixes.length > 0 && !prefixes.some((prefix) => prefixContains(prefix, address));
-      if (isOutside && !isRoutedNet(cluster, resource.net)) {
+      if (isOutside && !isLinkLocal(address) && !isRoutedNet(cluster, resource.net)) {
         const example = `${address}/${family === 4 ? 24 : 64}`;
         const fix = `; if it belongs to a separate subnet, add the prefix length, as in ${example}`;
         const text = `the virtual IP ${address} is outside the nodes' subnets on network ${resource.net}, so clients in those subnets need a route to it`;

@@ -107,7 +107,6 @@ export function whyNotHostAddress(prefix: IpPrefix): string | null {
   if (address === '::') return 'the unspecified address';
   if (address === '::1') return 'a loopback address';
   if (address.startsWith('ff')) return 'a multicast address';
-  if (/^fe[89ab]/.test(address)) return 'a link-local address';
   return null;
 }
 

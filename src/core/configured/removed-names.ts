@@ -1,5 +1,6 @@
 /** Finds the state that a node must discard when it switches to a new configuration file. */
 import type { Cluster } from '../../config/cluster.js';
+import { withZone } from '../wire/ip.js';
 
 /**
  * Returns the names of the nodes, networks, packages, floating addresses and own NICs that the new configuration no
@@ -15,7 +16,7 @@ function namesIn({ nodes, nets, packages }: Cluster, self: string): Set<string> 
   for (const { primary, standby } of nodes.find(({ name }) => name === self)?.nets ?? [])
     names.push(primary, ...standby);
   for (const resource of packages.flatMap(({ resources }) => resources))
-    if (resource.kind === 'address') names.push(resource.address.address);
+    if (resource.kind === 'address') names.push(withZone(resource.address.address, resource.net));
   return new Set(names);
 }
 

@@ -1,4 +1,5 @@
 import type { Address } from '../input.js';
+import { isLinkLocal } from '../wire/ip.js';
 
 const SCOPE_LINK = 253;
 
@@ -7,6 +8,6 @@ const SCOPE_LINK = 253;
  * with link scope) belong to the NIC.
  */
 export function isMovableAddress(address: Address): boolean {
-  if (address.family === 6) return !/^fe[89ab]/i.test(address.local);
+  if (address.family === 6) return !isLinkLocal(address.local);
   return !(address.local.startsWith('169.254.') && address.scope === SCOPE_LINK);
 }

@@ -6,13 +6,12 @@ import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 import { isDeepEqual } from '../base/equality.js';
 import { setRecurringPart } from '../health/monitor.js';
-import { formatIp, parseIp } from '../wire/ip.js';
+import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
 import { PART_KIND } from '../wire/part.js';
 import { virtualIps } from './plan.js';
 import type { ReachabilityContext } from './state.js';
 
 const REPORTED_MAX = 6;
-const LINK_LOCAL = /^fe[89ab].:/;
 
 const configuredAddresses = memoizeByObject(
   (cluster: Cluster): ReadonlySet<string> =>
@@ -33,7 +32,7 @@ export function publishOwnAddresses(context: ReachabilityContext): void {
   const addresses = self.nets
     .flatMap(({ net, primary, standby }) => (nets.has(net) ? [primary, ...standby] : []))
     .flatMap((nic) => host[nic]?.addresses ?? [])
-    .flatMap(({ local }) => (configured.has(local) || LINK_LOCAL.test(local) ? [] : local))
+    .flatMap(({ local }) => (configured.has(local) || isLinkLocal(local) ? [] : local))
     .slice(0, REPORTED_MAX);
   if (!learn(context, self.name, addresses)) return;
   const part = { kind: PART_KIND.ownAddresses, bytes: Uint8Array.from(addresses.join(' '), (it) => it.charCodeAt(0)) };

@@ -6,7 +6,7 @@ import type { Ms } from '../input.js';
 import type { ServicePort } from '../io/probe-io.js';
 import { pingTargetsOf } from '../configured/routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';
-import { formatIp, parseIp } from '../wire/ip.js';
+import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
 
 /** A ping from one virtual IP to one target. */
 export interface PingProbe {
@@ -45,6 +45,11 @@ export interface ProbedPackage {
 
 type VirtualIp = Extract<PackageResource, { kind: 'address' }>;
 
+/** A link-local virtual IP is not probed, because clients only use it as their next hop, and sockets would need its zone. */
+export function isProbedIp(resource: PackageResource): resource is VirtualIp {
+  return resource.kind === 'address' && !isLinkLocal(resource.address.address);
+}
+
 /** The limits of a repeated local check, which make it at least as patient as the original, and cheaper. */
 const REPEATED = { everyMs: 4000, retryMs: 1000, timeoutMs: 1000, fall: 3 };
 const LOOPBACK_HOST = /^(?:127(?:\.\d+){3}|0\.0\.0\.0|localhost|::1)$/;
@@ -55,7 +60,7 @@ export const probedPackages = memoizeByObject((cluster: Cluster): readonly Probe
   return cluster.packages.flatMap((pkg) => {
     const { ping = true, checks } = pkg.reachability ?? {};
     if (!ping && checks?.length === 0 && pkg.ports === undefined) return [];
-    const ips = pkg.resources.filter((it) => it.kind === 'address');
+    const ips = pkg.resources.filter(isProbedIp);
     const probes = [
       ...(checks?.map((check) => configuredCheck(check, ips)) ?? repeatedLocalChecks(pkg, ips)),
       ...(ping ? ips.flatMap((ip) => pingProbes(cluster, pkg, ip)) : []),
@@ -67,13 +72,11 @@ export const probedPackages = memoizeByObject((cluster: Cluster): readonly Probe
   });
 });
 
-/** Lists the cluster's virtual IPs in configuration order, with their packages, and the networks that have any. */
+/** Lists the probed virtual IPs in configuration order, with their packages, and the networks that have any. */
 export const virtualIps = memoizeByObject(({ packages }: Cluster) => {
   const list = packages
     .flatMap(({ name, nodes, resources }) =>
-      resources.flatMap((it) =>
-        it.kind === 'address' ? { name, nodes, net: it.net, address: it.address.address } : [],
-      ),
+      resources.flatMap((it) => (isProbedIp(it) ? { name, nodes, net: it.net, address: it.address.address } : [])),
     )
     .map((ip, index) => ({ ...ip, index }));
   return { list, byAddress: new Map(list.map((ip) => [ip.address, ip])), nets: new Set(list.map(({ net }) => net)) };

@@ -3,7 +3,7 @@
  * answers until the lease ends, and that time is not downtime. The result decides nothing.
  */
 import type { Ms } from '../input.js';
-import { probedPackages } from './plan.js';
+import { probedPackages, isProbedIp } from './plan.js';
 import { ownAddressToward } from './return-path.js';
 import type { ReachabilityContext, ReachabilityState } from './state.js';
 
@@ -23,12 +23,12 @@ export function pingSilentNodes({ env, state, health, membership, now, out }: Re
     const jobs = membership.peers[node]?.standing?.jobs;
     const served = probedPackages(env.cluster).find(
       ({ pkg: { name, reachability, resources } }) =>
-        resources.some(({ kind }) => kind === 'address') &&
+        resources.some(isProbedIp) &&
         reachability?.ping !== false &&
         jobs?.[name]?.state === 'running' &&
         !env.jobs[name]?.held,
     );
-    const ip = served?.pkg.resources.find((it) => it.kind === 'address');
+    const ip = served?.pkg.resources.find(isProbedIp);
     if (ip === undefined) continue;
     const target = ip.address.address;
     const { nic, source } = ownAddressToward(env, { net: ip.net, address: target }, target);

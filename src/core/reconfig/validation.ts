@@ -75,11 +75,11 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
 }
 
 /**
- * Combines the driver's findings with a check that only the state machine can make: whether a removed NIC currently
- * holds addresses.
+ * Combines the driver's findings with the checks that only the state machine can make: whether a removed NIC currently
+ * holds addresses, and whether a peer, even an offline one, is too old to load the file.
  */
 function localValidationResult(
-  { env, takeover }: ReconfigContext,
+  { env, membership, takeover }: ReconfigContext,
   reading: ConfigReadResult,
   { forRestart }: Pick<ValidationRound, 'forRestart'>,
 ): NodeConfigValidation {
@@ -91,7 +91,12 @@ function localValidationResult(
       ({ net, active }) =>
         `${active} carries the addresses of network ${net}, but the new configuration removes that interface. First run: baton link switch --net ${net}`,
     );
-  return { problems: [...problems, ...stranded], warnings };
+  const outdated = (change?.hasLinkLocal ? change.nodes : []).flatMap((node) => {
+    const peer = membership.peers[node];
+    if (!peer?.standing || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
+    return `a link-local virtual IP needs baton 0.6.0 on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
+  });
+  return { problems: [...problems, ...stranded, ...outdated], warnings };
 }
 
 const NO_ANSWER_MESSAGE =

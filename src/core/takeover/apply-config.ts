@@ -15,7 +15,7 @@ import { addressesBlockedByConfigChange } from '../membership/leases/lease-confi
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';
 import type { NodeEnvironment } from '../environment.js';
-import { findFloatingAddress, floatingAddressStrings } from './floating-address.js';
+import { findFloatingAddress, floatingAddressIds } from './floating-address.js';
 import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
 import { initializePackageJobs } from './floating/job.js';
 import { kernelAddressLookup } from './floating/placing.js';
@@ -23,7 +23,7 @@ import { addressOnNic, routeOnNic } from './identity.js';
 import { ownedResourcesAfterSteps } from './owned-resources.js';
 import { macTestAlarmKey } from './mac/mac-test.js';
 import { primaryAndStandbyNics } from './own-nets.js';
-import { floatingInterfaceNames } from './floating-interfaces.js';
+import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
 import { adoptMonitoringSettings } from './program/monitoring.js';
 import { findProgramOfRun, programsOfPackage } from './program/stack.js';
@@ -174,7 +174,7 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
     findFloatingAddress(env.cluster, address)!.package === findFloatingAddress(before, address)?.package;
   const staysAt = (key: string): boolean => {
     const [nic = '', address = ''] = key.split(/[ /]/);
-    return places.includes(nic) && isFloating(address);
+    return places.includes(nic) && isFloating(addressIdOn(env, nic, address));
   };
   for (const byPlace of [floating.until, floating.ordered, floating.refusals]) retainEntries<unknown>(byPlace, staysAt);
   for (const byAddress of [floating.tampering, floating.rivals]) retainEntries<unknown>(byAddress, isFloating);
@@ -192,13 +192,13 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in env.jobs);
   announcer.bursts = { ...announcer.bursts };
   retainEntries(announcer.bursts, (_, { nic, net }) => places.includes(nic) && net in state.nets);
-  const unlabeled = floatingAddressStrings(env.cluster).filter(
+  const unlabeled = floatingAddressIds(env.cluster).filter(
     (address) => findFloatingAddress(before, address)?.label && !findFloatingAddress(env.cluster, address)!.label,
   );
   if (unlabeled.length > 0) floating.unlabeled = unlabeled;
   else delete floating.unlabeled;
   const unannounced = floating.newcomers ?? [];
-  floating.newcomers = floatingAddressStrings(env.cluster).filter(
+  floating.newcomers = floatingAddressIds(env.cluster).filter(
     (address) => !isOwned(address) || unannounced.includes(address),
   );
   // As after a restart, do not rewrite the gate (baton's nftables rules) until the removed addresses are off the NICs,

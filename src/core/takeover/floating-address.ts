@@ -1,11 +1,13 @@
 /** A configured floating address. Every node knows all of them, whichever node holds them. */
 import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { samePrefix } from '../wire/ip.js';
+import { samePrefix, withZone } from '../wire/ip.js';
 import type { Address } from '../input.js';
 import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from './identity.js';
 
 export interface FloatingAddress {
+  /** Identifies the address in the cluster. It is the address itself, or has the form `fe80::1%lan` if that is link-local. */
+  id: string;
   package: string;
   net: string;
   prefix: IpPrefix;
@@ -25,14 +27,15 @@ const floatingIndex = memoizeByObject((cluster: Cluster) => {
       resources.flatMap((resource): FloatingAddress[] => {
         if (resource.kind !== 'address') return [];
         const { net, address: prefix, source, mac, label } = resource;
-        return [{ package: name, net, prefix, source, ...(mac !== undefined && { mac }), ...(label && { label }) }];
+        const id = withZone(prefix.address, net);
+        return [{ id, package: name, net, prefix, source, ...(mac !== undefined && { mac }), ...(label && { label }) }];
       }),
     ]),
   );
   const all = [...byPackage.values()].flat();
   const macs = new Set(all.flatMap(({ mac }) => mac ?? []));
   const nets = [...new Set(all.map(({ net }) => net))];
-  return { all, macs, nets, byAddress: new Map(all.map((floating) => [floating.prefix.address, floating])), byPackage };
+  return { all, macs, nets, byId: new Map(all.map((floating) => [floating.id, floating])), byPackage };
 });
 
 export function floatingAddresses(cluster: Cluster): readonly FloatingAddress[] {
@@ -54,9 +57,13 @@ export function floatingAddressStrings(cluster: Cluster): string[] {
   return floatingAddresses(cluster).map(({ prefix }) => prefix.address);
 }
 
-/** Looks up a floating address. `address` must be in canonical form, without a prefix length. */
-export function findFloatingAddress(cluster: Cluster, address: string): FloatingAddress | undefined {
-  return floatingIndex(cluster).byAddress.get(address);
+export function floatingAddressIds(cluster: Cluster): string[] {
+  return floatingAddresses(cluster).map(({ id }) => id);
+}
+
+/** Looks up a floating address by its `id`. For an address that was seen on an interface, use `findFloatingAddressOn`. */
+export function findFloatingAddress(cluster: Cluster, id: string): FloatingAddress | undefined {
+  return floatingIndex(cluster).byId.get(id);
 }
 
 export function floatingAddressesOfPackage(cluster: Cluster, name: string): readonly FloatingAddress[] {

@@ -4,11 +4,19 @@
  */
 import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { isLinkLocal, withZone } from '../wire/ip.js';
 import { macvlanName } from '../wire/macvlan.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { NodeEnvironment } from '../environment.js';
-import { floatingAddresses } from './floating-address.js';
+import {
+  floatingAddresses,
+  floatingAddressIds,
+  type FloatingAddress,
+  findFloatingAddress,
+} from './floating-address.js';
 import { primaryAndStandbyNics } from './own-nets.js';
+
+export type NodeConfig = Pick<NodeEnvironment, 'cluster' | 'self'>;
 
 /** A macvlan that this node may need. */
 export interface MacvlanSpec {
@@ -46,9 +54,49 @@ const interfaceNames = memoizeByObject((self: ClusterNode, cluster: Cluster): re
  * Returns this node's configured NICs and the macvlans on them, which are all interfaces that may hold floating
  * addresses.
  */
-export function floatingInterfaceNames({
-  cluster,
-  self,
-}: Pick<NodeEnvironment, 'cluster' | 'self'>): readonly string[] {
+export function floatingInterfaceNames({ cluster, self }: NodeConfig): readonly string[] {
   return interfaceNames(self, cluster);
+}
+
+/** An interface on which the floating addresses of a network may be. */
+export interface NetInterface {
+  net: string;
+  nic: string;
+}
+
+const netInterfaces = memoizeByObject((self: ClusterNode, cluster: Cluster): readonly NetInterface[] =>
+  self.nets.flatMap((own) => {
+    const nics = primaryAndStandbyNics(own);
+    const above = requiredMacvlans(cluster, self).flatMap(({ name, nic }) => (nics.includes(nic) ? name : []));
+    return [...nics, ...above].map((nic) => ({ net: own.net, nic }));
+  }),
+);
+
+/** Looks up an address that is on this interface, or in a frame that it received. */
+export function findFloatingAddressOn(
+  { cluster, self }: NodeConfig,
+  nic: string,
+  address: string,
+): FloatingAddress | undefined {
+  if (!isLinkLocal(address)) return findFloatingAddress(cluster, address);
+  return netInterfaces(self, cluster)
+    .filter((it) => it.nic === nic)
+    .flatMap(({ net }) => findFloatingAddress(cluster, withZone(address, net)) ?? [])[0];
+}
+
+/** Returns the `id` of the floating address on this interface, or the address itself if it is not one there. */
+export function addressIdOn(config: NodeConfig, nic: string, address: string): string {
+  return findFloatingAddressOn(config, nic, address)?.id ?? address;
+}
+
+/** Returns the addresses and interfaces that the gate must cover on a host that is one of these nodes. */
+export function gateScope(
+  cluster: Cluster,
+  nodes: readonly ClusterNode[],
+): { addresses: string[]; nics: string[]; zones: NetInterface[] } {
+  return {
+    addresses: floatingAddressIds(cluster),
+    nics: nodes.flatMap((self) => interfaceNames(self, cluster)),
+    zones: nodes.flatMap((self) => netInterfaces(self, cluster)),
+  };
 }

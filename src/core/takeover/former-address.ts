@@ -11,16 +11,20 @@ import type { NicConfig } from './nic-config.js';
 /**
  * Returns whether the address was a floating address in an earlier configuration. Such an address has baton's short
  * lifetime and its protocol tag. Kernels before Linux 5.18 store no tag, so there the NODAD flag identifies it, or the
- * saved record if another program added it and baton only extended its lifetime.
+ * saved record if another program added it and baton only extended its lifetime. A link-local address needs its `id`.
  */
-export function isFormerFloatingAddress({ env, state }: TakeoverContext, address: Address): boolean {
+export function isFormerFloatingAddress(
+  { env, state }: TakeoverContext,
+  address: Address,
+  id = address.local,
+): boolean {
   const { local, prefixLength, flags, validS, protocol } = address;
   if (validS === undefined || !isAddedByBaton(address)) return false;
   const isRecorded = state.former.addresses.includes(`${local}/${prefixLength}`);
   // A lifetime longer than baton's usual one is accepted only for an address that the previous daemon saved as
   // floating, because maintenance mode sets long lifetimes.
   if (validS > FLOATING_LIFETIME_S && !(isRecorded && (flags & IFA_F_NODAD) !== 0)) return false;
-  if (findFloatingAddress(env.cluster, local) !== undefined) return false;
+  if (findFloatingAddress(env.cluster, id) !== undefined) return false;
   // Exclude the node's own addresses that an interface failover moved, which also have baton's protocol tag.
   if (state.ledger.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
   return protocol !== undefined || (flags & IFA_F_NODAD) !== 0 || isRecorded;

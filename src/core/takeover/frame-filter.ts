@@ -7,7 +7,8 @@ import { isArpProbeFrame, isArpReplyFrame } from '../wire/arp.js';
 import { ETHERTYPE_ARP, ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
 import type { NodeEnvironment } from '../environment.js';
 import { parseAddressClaim, isOwnMac } from './claim.js';
-import { floatingAddresses, floatingMacs, findFloatingAddress } from './floating-address.js';
+import { floatingAddresses, floatingMacs } from './floating-address.js';
+import { findFloatingAddressOn } from './floating-interfaces.js';
 import { mayReceiveMacTests } from './mac/test-listener.js';
 import { activeNicForNet } from './own-nets.js';
 import type { TakeoverState } from './state.js';
@@ -22,7 +23,7 @@ export function isRelevantFrame(env: NodeEnvironment, state: TakeoverState, nic:
   if (peerProbes.open.length > 0) return true;
   const claim = parseAddressClaim(bytes);
   if (claim !== null && netsByOwnAddress(env.self).has(claim.address)) return !isOwnMac({ env, state }, claim.mac);
-  const floating = claim === null ? undefined : findFloatingAddress(env.cluster, claim.address);
+  const floating = claim === null ? undefined : findFloatingAddressOn(env, nic, claim.address);
   if (floating !== undefined && state.floating.firstClaims?.probes[floating.package]) return true;
   if (claim === null || floating === undefined || env.jobs[floating.package]?.state !== 'running') return false;
   // Ignore this node's own announcements on its other NICs, which receive hundreds at once after a failover.

@@ -16,6 +16,7 @@ import type {
   ProgramStatus,
 } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
+import { withZone } from '../wire/ip.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus } from './floating/gate-request.js';
 import { addressKey } from './identity.js';
@@ -110,7 +111,9 @@ export function localServiceFacts(
   return {
     isGateBlocked:
       addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ env, state }, now) === 'closed',
-    cannotAnswer: addresses.some(({ address }) => `unanswerable ${address.address}` in state.alarms),
+    cannotAnswer: addresses.some(
+      ({ address, net }) => `unanswerable ${withZone(address.address, net)}` in state.alarms,
+    ),
     programs: programState && programStatuses(env, pkg, programState, now),
   };
 }

@@ -10,7 +10,6 @@ import { logEvent } from './alarms.js';
 import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
 import type { TakeoverContext } from './context.js';
 import { parseOwnedResources, parseSavedNicFailoverState } from './earlier-run.js';
-import { findFloatingAddress } from './floating-address.js';
 import {
   applyInputToFloatingAddresses,
   adoptLeftoverFloatingAddresses,
@@ -30,7 +29,7 @@ import { targetInterfaceFor } from './mac/target-interface.js';
 import { applyInputToMacTests } from './mac/mac-test.js';
 import { netsAffectedByInput, primaryAndStandbyNics } from './own-nets.js';
 import { popPendingChange, hasPendingChange } from './pending-changes.js';
-import { floatingInterfaceNames } from './floating-interfaces.js';
+import { floatingInterfaceNames, findFloatingAddressOn } from './floating-interfaces.js';
 import { applyInputToPrograms } from './program/inputs.js';
 import { initialProviderState } from './provider/state.js';
 import { saveRunDirectoryRecord } from './run-record.js';
@@ -324,7 +323,7 @@ export function handleHostChanged(context: TakeoverContext, input: Input & { kin
  * macvlan uses that macvlan's MAC.
  */
 function announcedMac(context: TakeoverContext, nic: string, address: string): string | undefined {
-  const floating = findFloatingAddress(context.env.cluster, address);
+  const floating = findFloatingAddressOn(context.env, nic, address);
   if (floating?.mac !== undefined && targetInterfaceFor(context, floating) !== nic) return floating.mac;
   // Use the MAC that an interface failover has just set, because the last reading of the NIC does not show it yet.
   const fresh = Object.values(context.state.nets).find((net) => net.active === nic && net.unseen.includes(nic));
@@ -337,7 +336,7 @@ function announcedMac(context: TakeoverContext, nic: string, address: string): s
  */
 function isOurs(context: TakeoverContext, nic: string, address: string): boolean | Ms {
   const { env, state } = context;
-  if (findFloatingAddress(env.cluster, address))
+  if (findFloatingAddressOn(env, nic, address))
     return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);
   const net = Object.values(state.nets).find(
     (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),

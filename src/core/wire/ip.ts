@@ -44,6 +44,24 @@ export function ipFamily(text: string): 4 | 6 {
   return text.includes(':') ? 6 : 4;
 }
 
+/** Returns whether the address is an IPv6 link-local one (fe80::/10). */
+export function isLinkLocal(address: string): boolean {
+  return /^fe[89ab][\da-f]:/i.test(address);
+}
+
+/**
+ * Qualifies a link-local address with the name of its network or interface, as in `fe80::1%lan` (RFC 4007 section 11).
+ * Any other address is unique without a zone, and is returned unchanged.
+ */
+export function withZone(address: string, zone: string): string {
+  return isLinkLocal(address) ? `${address}%${zone}` : address;
+}
+
+export function withoutZone(address: string): string {
+  const at = address.indexOf('%');
+  return at < 0 ? address : address.slice(0, at);
+}
+
 /**
  * Returns the solicited-node multicast group in which the owner of `address` listens for solicitations (RFC 4291
  * section 2.7.1).

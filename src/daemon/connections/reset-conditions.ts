@@ -9,6 +9,7 @@ import { compareVersions, type Placement } from '../../core/membership/replicati
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 
 /** A package whose connections are reset when it moves. */
 export interface ResetPackage {
@@ -21,11 +22,11 @@ export interface ResetPackage {
   hasProvider: boolean;
 }
 
-/** Returns the packages that have virtual IPs and have not turned `resetConnections` off, by name. */
+/** Returns the packages that have routable virtual IPs and have not turned `resetConnections` off, by name. */
 export const resetPackages = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ResetPackage> => {
   const packages = new Map<string, ResetPackage>();
   for (const { name, nodes, resetConnections, providerAddresses = [] } of cluster.packages) {
-    const floating = floatingAddressesOfPackage(cluster, name);
+    const floating = floatingAddressesOfPackage(cluster, name).filter(({ id }) => !isLinkLocal(id));
     if (resetConnections === false || floating.length === 0) continue;
     const addresses = floating.map(({ prefix }) => prefix.address);
     const burstKeys = floating.map(({ net, prefix }) => burstKey(net, prefix.address));

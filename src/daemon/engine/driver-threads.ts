@@ -15,14 +15,11 @@ import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/
 import { WorkerPort } from '../../../drivers/linux/runtime/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import {
-  floatingAddresses,
-  floatingAddressesOfPackage,
-  floatingAddressStrings,
-} from '../../core/takeover/floating-address.js';
+import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
-import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { floatingInterfaceNames, gateScope } from '../../core/takeover/floating-interfaces.js';
 import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 import { startBundledThread } from '../bundled.js';
 import type { EngineSettings } from './engine-port.js';
 
@@ -70,20 +67,17 @@ export function startDriverThreads(
  * because there an address on `lo` can attract clients through a route, without any ARP.
  */
 function possibleRealServerAddresses(cluster: Cluster): string[] {
-  return floatingAddresses(cluster).flatMap(({ net, prefix }) => (isRoutedNet(cluster, net) ? [] : prefix.address));
+  return floatingAddresses(cluster).flatMap(({ id, net }) => (isRoutedNet(cluster, net) || isLinkLocal(id) ? [] : id));
 }
 
 function gateConfig(cluster: Cluster, self: ClusterNode): Required<Omit<GateConfig, 'ungated'>> {
   const { renewLateMaxMs } = cluster.timing;
   return {
-    addresses: floatingAddressStrings(cluster),
-    nics: floatingInterfaceNames({ cluster, self }),
+    ...gateScope(cluster, [self]),
     probePorts: cluster.packages.flatMap(({ probePort }) => probePort ?? []),
     probedAddresses: Object.fromEntries(
       cluster.packages.flatMap(({ name, probePort }) =>
-        probePort === undefined
-          ? []
-          : [[probePort, floatingAddressesOfPackage(cluster, name).map(({ prefix }) => prefix.address)]],
+        probePort === undefined ? [] : [[probePort, floatingAddressesOfPackage(cluster, name).map(({ id }) => id)]],
       ),
     ),
     renewLateMaxMs,
@@ -125,6 +119,7 @@ export function applyConfigToThreads(
     ...old,
     addresses: [...old.addresses, ...data.addresses],
     nics: [...old.nics, ...data.nics],
+    zones: [...old.zones, ...data.zones],
     probePorts: [...old.probePorts, ...data.probePorts],
   });
   gate.settle(finish);

@@ -2,7 +2,7 @@
 import type { Package } from '../../config/cluster.js';
 import type { HookState } from '../../config/model/hook.js';
 import type { Node } from '../../core/node.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { findFloatingAddressOn } from '../../core/takeover/floating-interfaces.js';
 import { hasReleasedAddresses } from '../connections/reset-conditions.js';
 
 export type ObservedNode = Pick<Node, 'state' | 'cluster' | 'options' | 'healthFor'>;
@@ -55,10 +55,12 @@ export function currentHookState(
 }
 
 /** Returns whether the package already runs on this host, for example under an earlier daemon or under keepalived. */
-export function isPresentOnHost({ state, cluster }: ObservedNode, pkg: Package): boolean {
+export function isPresentOnHost({ state, cluster, options }: ObservedNode, pkg: Package): boolean {
   if (state.jobs[pkg.name]?.state === 'running' || state.jobs[pkg.name]?.isUnreachable) return true;
-  const addresses = new Set(floatingAddressesOfPackage(cluster, pkg.name).map(({ prefix }) => prefix.address));
-  return Object.values(state.host).some((nic) => nic.addresses.some(({ local }) => addresses.has(local)));
+  const self = cluster.nodes.find(({ name }) => name === options.node)!;
+  return Object.values(state.host).some(({ nic, addresses }) =>
+    addresses.some(({ local }) => findFloatingAddressOn({ cluster, self }, nic, local)?.package === pkg.name),
+  );
 }
 
 function findFault(node: ObservedNode, pkg: Package): CausedState | null {

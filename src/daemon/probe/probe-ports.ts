@@ -48,7 +48,7 @@ export class ProbePorts {
   #applyConfig(cluster: Cluster): void {
     const describe = ({ name, probePort }: Package): ProbedPackage[] => {
       if (probePort === undefined) return [];
-      const addresses = floatingAddressesOfPackage(cluster, name).map(({ prefix }) => prefix.address);
+      const addresses = floatingAddressesOfPackage(cluster, name).map(({ id }) => id);
       return [{ name, port: probePort, addresses }];
     };
     this.#cluster = cluster;

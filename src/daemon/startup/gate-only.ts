@@ -6,7 +6,7 @@ import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
-import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { gateScope } from '../../core/takeover/floating-interfaces.js';
 import { listHostNics } from '../../host/host.js';
 import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import { findOwnNode } from '../../host/own-node.js';
@@ -23,12 +23,12 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
   if (fence !== 'gate') return `No gate was created, because the configuration has "fence: ${fence}".`;
   const addresses = floatingAddressStrings(cluster);
   if (addresses.length === 0) return 'No gate was created, because no package has a virtual IP.';
-  const nics = candidateNodes(cluster, node).flatMap((self) => floatingInterfaceNames({ cluster, self }));
+  const nodes = candidateNodes(cluster, node);
   const count = `${addresses.length} virtual IP${addresses.length === 1 ? '' : 's'}`;
   try {
-    const ungated = await findInheritedAddresses(cluster, await listHostNics().catch(() => []));
+    const ungated = await findInheritedAddresses(cluster, nodes, await listHostNics().catch(() => []));
     const { renewLateMaxMs } = cluster.timing;
-    const keeper = new GateTableWriter({ addresses, nics, ungated, renewLateMaxMs }, { owned: false });
+    const keeper = new GateTableWriter({ ...gateScope(cluster, nodes), ungated, renewLateMaxMs }, { owned: false });
     try {
       const exists = (await keeper.check()) === null;
       if (!exists) await keeper.establish();

@@ -83,7 +83,7 @@ export async function checkStartup(
   const nics = checkNics(cluster, self, host, await hasRunWith(options.stateDir, reading.text));
   const warnings = [...(reading.tolerated ?? []), ...privileges, ...open, ...arbiter, ...nics];
   if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
-  const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, host);
+  const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, [self], host);
   const refused = refusal === null ? null : written.cluster;
   return { ...reading, record, node: self.name, keys, warnings, inherited, refused };
 }

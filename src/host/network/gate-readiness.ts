@@ -4,8 +4,7 @@ import { runTool } from '../../../drivers/host-tool.js';
 import type { GateConfig } from '../../../drivers/linux/gate/gate-port.js';
 import type { GateTrialResult } from '../../../drivers/linux/gate/trial.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
-import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { gateScope } from '../../core/takeover/floating-interfaces.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { detectConfinement, onTheHost, type Confinement } from '../container.js';
 
@@ -21,11 +20,7 @@ export interface GateFinding {
 /** Returns nothing for an ordinary user, who may not create a namespace. */
 export async function checkGateSupport(cluster: Cluster, self: ClusterNode): Promise<GateFinding[]> {
   if (!usesGate(cluster) || process.getuid?.() !== 0) return [];
-  const config: GateConfig = {
-    addresses: floatingAddressStrings(cluster),
-    nics: floatingInterfaceNames({ cluster, self }),
-    renewLateMaxMs: cluster.timing.renewLateMaxMs,
-  };
+  const config: GateConfig = { ...gateScope(cluster, [self]), renewLateMaxMs: cluster.timing.renewLateMaxMs };
   const input = JSON.stringify(config);
   const { failure, stdout } = await runTool('unshare', ['--net', process.execPath, TRIAL], { input });
   if (failure === null) return findingsOfGateTrial(JSON.parse(stdout) as GateTrialResult, detectConfinement());

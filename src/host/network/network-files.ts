@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 import type { HostNic } from '../host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 
@@ -31,8 +32,9 @@ export function checkNetworkConfigFiles(
   // An address on `lo` or a similar interface is exempt, because a load balancer's real server has it there.
   const isReal = (address: string): boolean =>
     host.some(({ silent, addresses }) => silent === true && addresses.some((it) => it.address === address));
+  // So is a link-local address, because a single line does not tell which interface gets it.
   const floating = floatingAddresses(cluster).filter(
-    ({ net, prefix }) => isRoutedNet(cluster, net) || !isReal(prefix.address),
+    ({ id, net }) => isRoutedNet(cluster, net) || !(isReal(id) || isLinkLocal(id)),
   );
   const inFolders = FOLDERS.flatMap((folder) =>
     listDirectoryOrEmpty(join(etc, folder)).map((file) => join(folder, file)),

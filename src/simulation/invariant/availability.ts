@@ -188,9 +188,9 @@ export class AvailabilityInvariant implements Invariant {
     const hasHealthyNode = core.some((node) => this.#canRun(pkg, node, impact, 'all'));
     const lastCheckAt = this.#facts.now() - CHECK_INTERVAL_MS;
     return floatingAddressesOfPackage(this.#facts.cluster, pkg.name).every(
-      ({ prefix: { address } }) =>
-        this.#upSince.get(address)! <= lastCheckAt &&
-        this.#facts.answering(address).some((node) => {
+      ({ id, prefix: { address } }) =>
+        this.#upSince.get(id)! <= lastCheckAt &&
+        this.#facts.answering(id).some((node) => {
           if (hasHealthyNode && !actualServiceState(this.#lab, node, pkg, 'all').isOn) return false;
           for (const { name: nic, addresses } of this.#facts.host(node).nics())
             if (deaf.has(`${node}.${nic}`) && addresses.some(({ local }) => local === address)) return false;

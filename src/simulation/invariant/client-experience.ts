@@ -8,11 +8,11 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Macvlan } from '../../../drivers/simulator/kernel/macvlan.js';
 import type { TriedPort } from '../../../drivers/simulator/clients/port-client.js';
 import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/clients/service-ports.js';
-import { isLinkLocal } from '../../../drivers/simulator/kernel/prefix.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { Ms } from '../../core/input.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 import { actualServiceState } from './checked-service.js';
 import type { ClusterViewForInvariants } from './invariant.js';
 

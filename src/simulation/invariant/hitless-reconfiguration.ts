@@ -42,7 +42,7 @@ export class HitlessReconfigurationInvariant implements Invariant {
     const calmSince = this.#facts.calmSince();
     if (calmSince > now - forMs) return;
     for (const was of floatingAddresses(machine.cluster)) {
-      const { address } = was.prefix;
+      const address = was.id;
       const isAlike = isDeepEqual(findFloatingAddress(input.cluster, address), was);
       const isSettled = (this.#placedAt.get(was.package) ?? -Infinity) < now - forMs;
       const mayStay = input.cluster.packages.some(({ name, nodes }) => name === was.package && nodes.includes(node));

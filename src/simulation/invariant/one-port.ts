@@ -107,10 +107,9 @@ export class MacOnOnePortInvariant implements Invariant {
     const { cluster, nodes } = this.#facts;
     for (const node of nodes) if (this.#isGateless(node)) this.#lastSeen.set(node, this.#facts.now());
     if (cluster.quorum !== 'none') return;
-    for (const { mac, prefix } of floatingAddresses(cluster))
+    for (const { mac, id } of floatingAddresses(cluster))
       if (mac !== undefined)
-        for (const node of this.#facts.answering(prefix.address))
-          this.#lastSeen.set(`${mac} ${node}`, this.#facts.now());
+        for (const node of this.#facts.answering(id)) this.#lastSeen.set(`${mac} ${node}`, this.#facts.now());
   }
 
   #wasSeen(what: string): boolean {
@@ -183,6 +182,6 @@ export class MacOnOnePortInvariant implements Invariant {
   /** Returns whether the node answers for an address that has this MAC. */
   #holds({ mac, node }: MacLocationInterval): boolean {
     const addresses = floatingAddresses(this.#facts.cluster).filter((floating) => floating.mac === mac);
-    return addresses.some(({ prefix }) => this.#facts.answering(prefix.address).includes(node));
+    return addresses.some(({ id }) => this.#facts.answering(id).includes(node));
   }
 }

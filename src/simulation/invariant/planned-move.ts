@@ -34,12 +34,12 @@ export class PlannedMoveInvariant implements Invariant {
     // package.
     if (event === 'file') this.#moves.clear();
     if (event !== 'placed') return;
-    for (const { prefix } of floatingAddressesOfPackage(cluster, name)) this.#moves.delete(prefix.address);
+    for (const { id } of floatingAddressesOfPackage(cluster, name)) this.#moves.delete(id);
     if (cause !== 'operator' || to === undefined || from === to || this.#facts.calmSince() === Infinity) return;
     if (packagesWithPrograms(cluster).some((pkg) => pkg.name === name)) return;
     const since = this.#facts.now();
-    for (const { prefix } of floatingAddressesOfPackage(cluster, name))
-      this.#moves.set(prefix.address, { to, package: name, since, unreachableSince: null });
+    for (const { id } of floatingAddressesOfPackage(cluster, name))
+      this.#moves.set(id, { to, package: name, since, unreachableSince: null });
   }
 
   changed(): void {

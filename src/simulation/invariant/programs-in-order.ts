@@ -71,7 +71,7 @@ export class ProgramOrderInvariant implements Invariant {
     this.#opened.set(node, held);
     const { cluster } = this.#lab.network.daemons.get(node)!.node!.options;
     for (const pkg of packagesWithPrograms(cluster)) {
-      const [address] = floatingAddressesOfPackage(cluster, pkg.name).map(({ prefix }) => prefix.address);
+      const [address] = floatingAddressesOfPackage(cluster, pkg.name).map(({ id }) => id);
       if (pkg.answers === 'in-order' || !held.includes(address!) || before.includes(address!)) continue;
       // Skip the check after recent faults, because a delayed request to unblock the addresses may come when a program
       // is already being restarted.

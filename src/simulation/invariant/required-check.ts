@@ -123,7 +123,7 @@ export class RequiredCheckInvariant implements Invariant {
    */
   #answering({ name }: Package): string[] {
     const addresses = floatingAddressesOfPackage(this.#facts.cluster, name);
-    const nodes = new Set(addresses.flatMap(({ prefix }) => this.#facts.answering(prefix.address)));
+    const nodes = new Set(addresses.flatMap(({ id }) => this.#facts.answering(id)));
     return [...nodes].filter((node) => this.#facts.host(node).gateStands);
   }
 }

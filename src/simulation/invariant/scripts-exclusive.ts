@@ -137,7 +137,7 @@ export class OneScriptAtATimeInvariant implements Invariant {
     const hasQuorum = cluster.quorum !== 'none' && state.membership.record.document?.toQuorum === undefined;
     if (!hasQuorum || cluster.fence !== 'gate') return;
     const addresses = floatingAddressesOfPackage(cluster, name)
-      .map(({ prefix }) => prefix.address)
+      .map(({ id }) => id)
       .filter((address) => !barred.includes(address));
     for (const other of nodes) {
       const host = this.#facts.host(other);

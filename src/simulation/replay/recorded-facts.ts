@@ -2,11 +2,12 @@
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/io/recording.js';
+import { floatingAddressIds } from '../../core/takeover/floating-address.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import type { Ms } from '../../core/input.js';
 import type { GateRelay } from '../../core/io/relay.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { withoutZone } from '../../core/wire/ip.js';
 import { allInvariants, type InvariantOptions } from '../invariant/all.js';
 import { InvariantSet, type ClusterViewForInvariants, type InvariantName } from '../invariant/invariant.js';
 import type { RecordingPlayer } from './player.js';
@@ -44,7 +45,7 @@ export class RecordedClusterView implements ClusterViewForInvariants {
     this.#now = from;
     this.#violated = violated;
     this.nodes = [...new Set(clusters.flatMap(({ nodes }) => nodes.map(({ name }) => name)))];
-    this.floating = [...new Set(clusters.flatMap(floatingAddressStrings))];
+    this.floating = [...new Set(clusters.flatMap(floatingAddressIds))];
     for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(usesGate(this.cluster), () => this.#now));
     this.invariants = new InvariantSet(this, allInvariants(this, options));
     this.holds = new RecordedAddressOwnership(this, from);
@@ -66,7 +67,8 @@ export class RecordedClusterView implements ClusterViewForInvariants {
 
   answering(address: string): readonly string[] {
     return this.nodes.filter(
-      (name) => this.host(name).has(address) && (this.host(name).lets(address) || this.#isOpened(name, address)),
+      (name) =>
+        this.host(name).has(withoutZone(address)) && (this.host(name).lets(address) || this.#isOpened(name, address)),
     );
   }
 

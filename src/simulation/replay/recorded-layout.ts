@@ -45,7 +45,7 @@ export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
     packages: packages.map(({ name, nodes }) => ({
       name,
       nodes: [...nodes],
-      addresses: floating.filter((one) => one.package === name).map(({ prefix }) => prefix.address),
+      addresses: floating.filter((one) => one.package === name).map(({ id }) => id),
     })),
   };
 }

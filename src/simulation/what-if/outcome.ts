@@ -62,7 +62,7 @@ export function computeOutcome(
   return {
     packages: cluster.packages.map((it) => {
       const { name } = it;
-      const own = floating.filter((one) => one.package === name).map(({ prefix }) => prefix.address);
+      const own = floating.filter((one) => one.package === name).map(({ id }) => id);
       own.push(...translatedAddresses(cluster, it));
       const outages = own.map((address) =>
         probed.has(address) ? probedOutage(report, address, fromMs) : unprobedOutage(report, address, fromMs),

@@ -166,7 +166,7 @@ class Trial {
   }
 
   ownerOf({ pkg }: QuestionedPackage): string | null {
-    return this.lab.currentOwner(floatingAddressesOfPackage(this.situation.cluster, pkg.name)[0]!.prefix.address);
+    return this.lab.currentOwner(floatingAddressesOfPackage(this.situation.cluster, pkg.name)[0]!.id);
   }
 
   failCheck({ pkg }: QuestionedPackage, node: string, nth: number): void {

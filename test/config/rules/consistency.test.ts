@@ -80,3 +80,24 @@ describe('a package that fits on no node', () => {
     (_what, changes, expected) => expect(configErrorsWith(changes)).toEqual(expected),
   );
 });
+
+describe('link-local addresses', () => {
+  const on = (...nets: string[]): TextReplacement => [
+    '{ address: 10.77.0.100, net: public }',
+    nets.map((net) => `{ address: 'fe80::1', net: ${net} }`).join(', '),
+  ];
+  const asTarget: TextReplacement = ['10.77.0.254', "'fe80::1'"];
+
+  test.each<[string, TextReplacement[]]>([
+    ['on two networks', [on('public', 'private1')]],
+    ['as the ping target of another network', [on('private1'), asTarget]],
+  ])('a virtual IP may appear %s', (_, changes) => expect(configErrorsWith(changes)).toEqual([]));
+
+  test.each<[string, TextReplacement[]]>([
+    ['each address can be used only once', [on('public', 'public')]],
+    ['a ping target must be a machine outside the cluster', [on('public'), asTarget]],
+    ['cannot move on the routed network', [on('private1'), ['heartbeat: private', 'routed: true']]],
+    ['shares a standby', [on('public', 'private1'), ['hb0,', 'hb0, standby: [eth1],']]],
+    ['is a link-local address', [['10.78.0.1/24', "'fe80::2/64'"]]],
+  ])('a misuse is rejected with "%s"', (text, changes) => expect(configErrorsWith(changes).join()).toContain(text));
+});

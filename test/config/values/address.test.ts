@@ -75,7 +75,7 @@ test.each<[string, string | null]>([
   ['127.0.0.2/8', 'a loopback address'],
   ['224.0.0.1/24', 'a multicast address'],
   ['0.1.2.3/24', 'a reserved address'],
-  ['fe80::1/64', 'a link-local address'],
+  ['fe80::1/64', null],
   ['ff02::1/64', 'a multicast address'],
   ['::/64', 'the unspecified address'],
 ])('an address that a host cannot use is rejected with the reason (address %s, reason: %s)', (text, expected) => {

@@ -170,6 +170,42 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(b.ip(`neigh show ${V6} dev eth0`)).toMatch(/FAILED|INCOMPLETE/);
   });
 
+  it('G1: the gate guards a link-local address on each interface of its network, and nowhere else', async () => {
+    const nics = ['eth0', 'standby', 'dmz', 'other'];
+    for (const nic of [...nics.slice(1), 'wan']) {
+      a.ip(`link add ${nic} up type veth peer name ${nic} netns ${b.name}`);
+      b.ip(`link set ${nic} up`);
+    }
+    for (const nic of [...nics, 'wan']) {
+      (nic === 'wan' ? b : a).ip(`addr add fe80::1/64 dev ${nic} nodad`);
+      (nic === 'wan' ? a : b).ip(`addr add fe80::2/64 dev ${nic} nodad`);
+    }
+    const answering = (): string[] => nics.filter((nic) => (b.ip(`neigh flush dev ${nic}`), answers(`fe80::1%${nic}`)));
+    await expect.poll(answering, { timeout: 10_000 }).toEqual(nics);
+    const zones = Object.entries({ eth0: 'lan', standby: 'lan', dmz: 'dmz', wan: 'wan' }).map(([nic, net]) => ({
+      nic,
+      net,
+    }));
+    const given = { addresses: ['fe80::1%lan', 'fe80::1%dmz'], zones, owned: false };
+    const first = await startWriter(given);
+    expect(answering()).toEqual(['other']);
+    expect(b.ip('neigh show fe80::1 dev dmz')).not.toContain('lladdr');
+    expect(answers('fe80::1%wan', a)).toBe(true);
+    await write(first, ['fe80::1%lan'], 60_000);
+    await first.end();
+    const second = await startWriter(given);
+    expect(answering()).toEqual(['eth0', 'standby', 'other']);
+    await write(second, ['fe80::1%dmz'], 60_000);
+    expect(answering()).toEqual(['dmz', 'other']);
+    const saved = a.run('nft', 'list', 'ruleset');
+    await write(second, ['fe80::1%dmz'], 500);
+    await second.end();
+    await expect.poll(answering, { timeout: 10_000 }).toEqual(['other']);
+    nft(a, 'flush ruleset');
+    expect(errorOutput(() => nft(a, saved))).toBe('');
+    expect(answering()).toEqual(['other']);
+  });
+
   it('a closed gate drops packets from a client with a stale neighbor entry, and packets that the node sends from a virtual IP', async () => {
     await startWriter();
     addAddresses();

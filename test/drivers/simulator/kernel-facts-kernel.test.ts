@@ -9,11 +9,11 @@ import {
 } from '../../../drivers/simulator/kernel/addresses.js';
 import { Bridge } from '../../../drivers/simulator/network/bridge.js';
 import { Host } from '../../../drivers/simulator/host/host.js';
-import { isLinkLocal } from '../../../drivers/simulator/kernel/prefix.js';
 import type { Errno } from '../../../drivers/simulator/kernel/routes.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Route } from '../../../src/core/input.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';
 import { createScratchNamespace, removeScratchNamespace, scratchNamespaceName } from './scratch-namespace.js';
 import { asRoot, isKernelBefore } from '../linux/inside.js';

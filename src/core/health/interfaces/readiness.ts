@@ -6,8 +6,8 @@ import { isDeepEqual } from '../../base/equality.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
+import { isLinkLocal } from '../../wire/ip.js';
 import type { NetState, NicState } from './nic-state.js';
-import { isLinkLocal } from '../targets/target-frames.js';
 import type { HealthContext } from '../state.js';
 
 type Host = Pick<NodeEnvironment, 'cluster' | 'self' | 'host'>;

@@ -9,7 +9,7 @@ import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Address, NicObservation } from '../../input.js';
 import { arpProbe } from '../../wire/arp.js';
-import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix } from '../../wire/ip.js';
+import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix, isLinkLocal, ipFamily } from '../../wire/ip.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 import type { NodeEnvironment } from '../../environment.js';
 
@@ -17,13 +17,10 @@ const IFA_F_TENTATIVE = 0x40;
 /** The longest IPv4 prefix whose first address belongs to no host. */
 const PREFIX_LENGTH_MAX = 30;
 
-export function isLinkLocal(address: string): boolean {
-  return /^fe[89ab]/i.test(address);
-}
-
-function linkLocalOf(observed: NicObservation): string | undefined {
+/** Returns the NIC's own link-local address. A request from a virtual IP would attract its clients. */
+function linkLocalOf(cluster: Cluster, observed: NicObservation): string | undefined {
   return observed.addresses.find(
-    ({ family, local, flags }) => family === 6 && isLinkLocal(local) && (flags & IFA_F_TENTATIVE) === 0,
+    ({ local, flags }) => isLinkLocal(local) && !virtualIps(cluster).has(local) && (flags & IFA_F_TENTATIVE) === 0,
   )?.local;
 }
 
@@ -31,19 +28,24 @@ function linkLocalOf(observed: NicObservation): string | undefined {
  * Builds an ARP probe or neighbor solicitation for an address that the cluster has or is about to add. It reveals none of
  * this node's addresses, except the NIC's IPv6 link-local address. It must not be used for a neighbor's address.
  */
-export function buildAddressProbeFrame(observed: NicObservation, family: 4 | 6, address: string): Uint8Array {
-  if (family === 4) return arpProbe(observed.mac, address);
-  const source = linkLocalOf(observed);
+export function buildAddressProbeFrame(cluster: Cluster, observed: NicObservation, address: string): Uint8Array {
+  if (ipFamily(address) === 4) return arpProbe(observed.mac, address);
+  const source = linkLocalOf(cluster, observed);
   return source === undefined
     ? neighborProbeFrame(observed.mac, address)
     : neighborSolicitationFrame(observed.mac, source, address);
 }
 
 /** Builds a neighbor solicitation from the NIC's link-local address, or from the one that its MAC address yields. */
-export function buildTargetSolicitation(observed: NicObservation, target: string, mac?: string): Uint8Array {
+export function buildTargetSolicitation(
+  cluster: Cluster,
+  observed: NicObservation,
+  target: string,
+  mac?: string,
+): Uint8Array {
   return neighborSolicitationFrame(
     observed.mac,
-    linkLocalOf(observed) ?? linkLocalAddressOfMac(observed.mac),
+    linkLocalOf(cluster, observed) ?? linkLocalAddressOfMac(observed.mac),
     target,
     mac,
   );

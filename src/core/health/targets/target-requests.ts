@@ -14,13 +14,13 @@
  */
 import type { Address, Ms, NicObservation } from '../../input.js';
 import { arpRequest } from '../../wire/arp.js';
-import { ipFamily, samePrefix, UNSPECIFIED_V4 } from '../../wire/ip.js';
+import { ipFamily, samePrefix, UNSPECIFIED_V4, isLinkLocal } from '../../wire/ip.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { bridgedNetConfig, bridgesSeveralConfiguredNets, targetsOnBridgedNet } from '../poller/bridged.js';
 import type { NetState, NicState, PingTargetTracker, RequestPace, RequestSender } from '../interfaces/nic-state.js';
 import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
 import { NEVER, nicsWithCarrier, type HealthContext } from '../state.js';
-import { buildTargetSolicitation, isLinkLocal, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
+import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
 import { advanceTargetMeasurement, needsTargetProbes, openTargetRequest } from './target-loss.js';
 import { admitRequest } from './target-rate.js';
 import {
@@ -357,7 +357,7 @@ function sendRequest(context: HealthContext, path: Path, pace: RequestPace, { is
   let bytes: Uint8Array;
   if (ipFamily(address) === 6) {
     target.sender = 'own';
-    bytes = buildTargetSolicitation(observed, address, destinationOf(context, path));
+    bytes = buildTargetSolicitation(context.env.cluster, observed, address, destinationOf(context, path));
   } else {
     const from = isAddressProven ? ({ sender: 'none', address: UNSPECIFIED_V4 } as const) : chooseSender(context, path);
     const isUnicast = from.sender === 'borrowed' || pace === 'repair';

@@ -10,6 +10,7 @@ import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import { type AddressClaim, isOwnMac } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating-address.js';
+import { findFloatingAddressOn } from '../floating-interfaces.js';
 import { packageEpochIfAllowedToServe } from '../serving-permission.js';
 import { activeNicForNet, netsOfNic } from '../own-nets.js';
 import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announce.js';
@@ -42,7 +43,7 @@ const PROBE_ANSWER_MS: Ms = 100;
  */
 export function checkForAddressConflict(context: TakeoverContext, nic: string, claim: AddressClaim): void {
   const { env } = context;
-  const floating = findFloatingAddress(env.cluster, claim.address);
+  const floating = findFloatingAddressOn(env, nic, claim.address);
   if (floating === undefined || !netsOfNic(env.self, nic).some(({ net }) => net === floating.net)) return;
   if (
     env.jobs[floating.package]?.state !== 'running' ||
@@ -73,10 +74,10 @@ function isDuplicateOfOurMac(
 /** Defends a running package's address that another MAC has claimed. Logging and announcing are rate-limited. */
 export function defendAddress(context: TakeoverContext, floating: FloatingAddress, mac: string, nic: string): void {
   const { state, now } = context;
-  const { net, prefix } = floating;
+  const { id, net, prefix } = floating;
   const { address } = prefix;
   const peer = nodeOfMac(context, mac);
-  const known = state.floating.rivals[address];
+  const known = state.floating.rivals[id];
   const pauseMs = peer === null ? DEFEND_INTERVAL : REPEAT_MIN;
   const isDue = known === undefined || now - known.toldAt >= pauseMs;
   const isNew = known?.mac !== mac;
@@ -85,13 +86,13 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   const lastWordDue = peer === null ? Math.max(now + FINAL_ANNOUNCEMENT_DELAY_MS, earliest) : null;
   const toldAt = isDue ? now : known.toldAt;
   const conflict: AddressConflict = { mac, lastAt: now, toldAt, lastWordDue, lastWordAt };
-  state.floating.rivals[address] = conflict;
+  state.floating.rivals[id] = conflict;
   const dueAt = deadlineOf(conflict);
   state.floating.conflictsDueAt = Math.min(state.floating.conflictsDueAt ?? Infinity, dueAt);
   state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, dueAt);
   const about = { net, nic, address, package: floating.package, evidence: { mac } };
   if (peer === null)
-    raiseTakeoverAlarm(context, `conflict ${address}`, 'address-conflict', {
+    raiseTakeoverAlarm(context, `conflict ${id}`, 'address-conflict', {
       kind: isOwnMac(context, mac) ? 'own-mac' : 'virtual-ip',
       package: floating.package,
       address,
@@ -120,26 +121,31 @@ export function nodeOfMac({ state, peers }: TakeoverContext, mac: string): strin
  */
 export function reannounceAfterConflictEnds(context: TakeoverContext): void {
   const { rivals } = context.state.floating;
-  for (const [address, conflict] of Object.entries(rivals)) {
+  for (const [id, conflict] of Object.entries(rivals)) {
     if (context.now < deadlineOf(conflict)) continue;
     if (conflict.lastWordDue !== null && context.now >= conflict.lastWordDue)
-      sendFinalAnnouncement(context, address, conflict);
+      sendFinalAnnouncement(context, id, conflict);
     if (context.now < conflict.lastAt + REPAIR_BACK_OFF_RESET_MS) continue;
-    delete rivals[address];
-    clearTakeoverAlarm(context, `conflict ${address}`);
+    delete rivals[id];
+    clearTakeoverAlarm(context, `conflict ${id}`);
   }
   const deadlines = Object.values(rivals).map(deadlineOf);
   if (deadlines.length > 0) context.state.floating.conflictsDueAt = Math.min(...deadlines);
   else if ('conflictsDueAt' in context.state.floating) delete context.state.floating.conflictsDueAt;
 }
 
-function sendFinalAnnouncement(context: TakeoverContext, address: string, conflict: AddressConflict): void {
+function sendFinalAnnouncement(context: TakeoverContext, id: string, conflict: AddressConflict): void {
   const { env, state, now } = context;
   Object.assign(conflict, { toldAt: now, lastWordAt: now, lastWordDue: null });
-  const floating = findFloatingAddress(env.cluster, address);
+  const floating = findFloatingAddress(env.cluster, id);
   const nic = floating === undefined ? null : activeNicForNet(context, floating.net);
   if (floating === undefined || nic === null) return;
-  announceOnce(state.announcer, now, { net: floating.net, nic, address, cause: 'address-conflict' });
+  announceOnce(state.announcer, now, {
+    net: floating.net,
+    nic,
+    address: floating.prefix.address,
+    cause: 'address-conflict',
+  });
 }
 
 /**

@@ -47,7 +47,7 @@ function pauseMs({ env }: TakeoverContext, net: string, addresses: number): Ms {
  * checks whether a known conflict has ended.
  */
 function nextAddressToProbe({ state }: TakeoverContext, running: FloatingAddress[], next: number): FloatingAddress {
-  const claimed = running.filter(({ prefix }) => prefix.address in state.floating.rivals);
+  const claimed = running.filter(({ id }) => id in state.floating.rivals);
   if (claimed.length === 0) return running[next % running.length]!;
   const list = next % 2 === 0 ? running : claimed;
   return list[Math.floor(next / 2) % list.length]!;
@@ -57,5 +57,9 @@ export function sendConflictProbe(context: TakeoverContext, { net, prefix }: Flo
   const nic = activeNicForNet(context, net);
   const observed = nic === null ? undefined : context.env.host[nic];
   if (nic === null || !observed?.carrier) return;
-  context.out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
+  context.out.push({
+    kind: 'send-frame',
+    nic,
+    bytes: buildAddressProbeFrame(context.env.cluster, observed, prefix.address),
+  });
 }

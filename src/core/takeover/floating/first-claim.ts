@@ -18,7 +18,7 @@ import type { OperatorRequest } from '../../request.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
-import { type AddressClaim, isOtherOwnMac, isOwnMac } from '../claim.js';
+import { isOtherOwnMac, isOwnMac } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
 import {
   findFloatingAddress,
@@ -26,7 +26,7 @@ import {
   floatingAddressesOfPackage,
   nicAddressKey,
 } from '../floating-address.js';
-import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { floatingInterfaceNames, addressIdOn } from '../floating-interfaces.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
 import { hasValidLease, isPlacedHere } from '../serving-permission.js';
 import type { FirstClaimProbe, FirstClaimsState } from './state.js';
@@ -88,18 +88,21 @@ function isContested({ env, state, peers }: TakeoverContext, name: string): bool
  * Records an address claim if it comes from another host and concerns a package that is being probed. The next round
  * draws the conclusion, because a package that starts elsewhere causes several frames for each of its addresses.
  */
-export function recordFirstClaimAnswer({ env, state, now }: TakeoverContext, { address, mac }: AddressClaim): void {
-  const floating = findFloatingAddress(env.cluster, address);
-  const probe = floating && state.floating.firstClaims?.probes[floating.package];
+export function recordFirstClaimAnswer(
+  { env, state, now }: TakeoverContext,
+  floating: FloatingAddress,
+  mac: string,
+): void {
+  const probe = state.floating.firstClaims?.probes[floating.package];
   if (!probe || findNetConfig(env, floating.net)?.probeBeforeClaim === false) return;
   // Every node has the address's virtual MAC, but this one does not answer for a package that it probes.
   // keepalived, too, may have given one MAC to an interface on each of its hosts.
-  const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(address) === true;
+  const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(floating.id) === true;
   const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
   if (isOwnMac({ env, state }, mac) && !mayBeShared) return;
   probe.firstAnsweredAt ??= now;
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
-  probe.answer = { address, mac };
+  probe.answer = { address: floating.id, mac };
   probe.silentRounds = 0;
 }
 
@@ -170,7 +173,9 @@ function endInheritance({ state }: TakeoverContext, claims: FirstClaimsState, na
 
 function observedLocations(env: NodeEnvironment, addresses: readonly string[]): { nic: string; address: Address }[] {
   return floatingInterfaceNames(env).flatMap((nic) =>
-    (env.host[nic]?.addresses ?? []).flatMap((address) => (addresses.includes(address.local) ? { nic, address } : [])),
+    (env.host[nic]?.addresses ?? []).flatMap((address) =>
+      addresses.includes(addressIdOn(env, nic, address.local)) ? { nic, address } : [],
+    ),
   );
 }
 
@@ -195,11 +200,11 @@ function advanceInheritance(context: TakeoverContext, claims: FirstClaimsState, 
 function addressesToProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): FloatingAddress[] {
   const { env } = context;
   return floatingAddressesOfPackage(env.cluster, name).filter(
-    ({ net, prefix }) =>
+    ({ id, net }) =>
       activeNicForNet(context, net) !== null &&
       !isRoutedNet(env.cluster, net) &&
       findNetConfig(env, net)?.probeBeforeClaim !== false &&
-      !claims.inherited[name]?.addresses.includes(prefix.address),
+      !claims.inherited[name]?.addresses.includes(id),
   );
 }
 
@@ -224,8 +229,7 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
   probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
   const all = addressesToProbe(context, claims, name);
   // While one address answers, the others need no probe. A rate limit may cut a round short, so rounds rotate.
-  const answering =
-    probe.silentRounds === 1 ? all.filter(({ prefix }) => prefix.address === probe.answer?.address) : [];
+  const answering = probe.silentRounds === 1 ? all.filter(({ id }) => id === probe.answer?.address) : [];
   const round = answering.length > 0 ? answering : [...all.slice(probe.next), ...all.slice(0, probe.next)];
   for (const [i, { net, prefix }] of round.entries()) {
     if (!isWithinProbeRate(context, net)) {
@@ -236,7 +240,7 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
     const nic = activeNicForNet(context, net)!;
     const observed = env.host[nic];
     if (observed?.carrier)
-      out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
+      out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(env.cluster, observed, prefix.address) });
   }
 }
 

@@ -37,7 +37,6 @@ import {
   floatingAddressesOfPackage,
   type FloatingAddress,
   floatingAddresses,
-  findFloatingAddress,
   isAddedByBaton,
   nicAddressKey,
 } from '../floating-address.js';
@@ -47,7 +46,7 @@ import { startOrEndMacReachabilityTests, advanceMacTests, macTestsDeadline } fro
 import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from '../serving-permission.js';
 import { activeNicForNet } from '../own-nets.js';
 import { hasPendingChange } from '../pending-changes.js';
-import { requiredMacvlans, floatingInterfaceNames } from '../floating-interfaces.js';
+import { requiredMacvlans, floatingInterfaceNames, findFloatingAddressOn } from '../floating-interfaces.js';
 import { advancePrograms, nextProgramDeadline } from '../program/lifecycle.js';
 import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
 import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';
@@ -146,11 +145,11 @@ export function applyInputToFloatingAddresses(context: TakeoverContext, input: I
 function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
   const { cluster } = context.env;
   const claim = parseAddressClaim(bytes);
-  const floating = claim && findFloatingAddress(cluster, claim.address);
+  const floating = claim && findFloatingAddressOn(context.env, nic, claim.address);
   // On a routed network, the gateway may answer ARP for any address.
   if (!floating || isRoutedNet(cluster, floating.net)) return;
   recordProbeReply(context, claim);
-  recordFirstClaimAnswer(context, claim);
+  recordFirstClaimAnswer(context, floating, claim.mac);
   if (!yieldToUnleasedPeer(context, nic, claim)) checkForAddressConflict(context, nic, claim);
 }
 
@@ -188,10 +187,10 @@ function announceMovedAddress(
   { env, state, now }: TakeoverContext,
   { nic, address: { local: address } }: AddressLocation,
 ): void {
-  const floating = findFloatingAddress(env.cluster, address);
+  const floating = findFloatingAddressOn(env, nic, address);
   if (floating === undefined || env.jobs[floating.package]?.state !== 'running') return;
-  if (state.floating.newcomers?.includes(address)) return;
-  const cause = address in state.floating.tampering ? 'removed-by-other' : 'local-switch';
+  if (state.floating.newcomers?.includes(floating.id)) return;
+  const cause = floating.id in state.floating.tampering ? 'removed-by-other' : 'local-switch';
   startAnnouncementBurst(state.announcer, now, {
     net: floating.net,
     nic: env.host[nic]?.below ?? nic,
@@ -310,7 +309,7 @@ export function adoptLeftoverFloatingAddresses({ env, state, now }: TakeoverCont
   const left = new Set<string>();
   for (const nic of floatingInterfaceNames(env)) {
     for (const address of env.host[nic]?.addresses ?? []) {
-      const known = findFloatingAddress(env.cluster, address.local);
+      const known = findFloatingAddressOn(env, nic, address.local);
       if (known === undefined || !isAddedByBaton(address)) continue;
       if (floating.firstClaims?.inherited[known.package]) continue;
       left.add(known.package);
@@ -395,7 +394,7 @@ function addressesDue(context: TakeoverContext, name: string): readonly Floating
   const withheld = new Set(isInService ? [] : addressesAwaitingTheirTurn(context, name));
   const barred = addressesBlockedByConfigChange(context.env, context.servingPermission.document);
   if (withheld.size === 0 && barred.length === 0) return all;
-  return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.prefix.address));
+  return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.id));
 }
 
 function isLeaving({ state }: TakeoverContext): boolean {
@@ -415,7 +414,7 @@ function servedPackages({ jobs }: NodeEnvironment): string[] {
 
 function addressesForGate(context: TakeoverContext, served: readonly string[]): string[] {
   const answering = served.filter((name) => mayAnswerClients(context, name));
-  return answering.flatMap((name) => addressesDue(context, name).map(({ prefix }) => prefix.address)).sort();
+  return answering.flatMap((name) => addressesDue(context, name).map(({ id }) => id)).sort();
 }
 
 function updateGate(context: TakeoverContext, served: readonly string[]): void {
@@ -474,10 +473,10 @@ export function nextFloatingAddressWorkAt(env: NodeEnvironment, { floating, rela
  * only the active node with a valid lease may announce (invariant S9).
  */
 export function mayAnnounce(context: TakeoverContext, nic: string, address: string): boolean {
-  const floating = findFloatingAddress(context.env.cluster, address);
+  const floating = findFloatingAddressOn(context.env, nic, address);
   if (
     floating === undefined ||
-    addressesBlockedByConfigChange(context.env, context.servingPermission.document).includes(address)
+    addressesBlockedByConfigChange(context.env, context.servingPermission.document).includes(floating.id)
   )
     return false;
   const job = context.env.jobs[floating.package];

@@ -11,7 +11,7 @@ import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../former-address.js';
 import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../dependent-addresses.js';
 import { requestKernelChange } from '../pending-changes.js';
-import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { floatingInterfaceNames, addressIdOn } from '../floating-interfaces.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { CLOSED_GATE, usesGate } from './gate-request.js';
 
@@ -24,7 +24,7 @@ export function removeFormerFloatingAddresses(context: TakeoverContext): void {
   const mine = floatingInterfaceNames(env);
   const steps: KernelNetworkChange[] = mine.flatMap((nic) =>
     (env.host[nic]?.addresses ?? [])
-      .filter((address) => isFormerFloatingAddress(context, address))
+      .filter((address) => isFormerFloatingAddress(context, address, addressIdOn(env, nic, address.local)))
       .map((address): KernelNetworkChange => ({ do: 'delete-address', nic, address })),
   );
   for (const step of steps) if (step.do === 'delete-address') enablePromoteSecondaries(context, step.nic, step.address);

@@ -222,7 +222,7 @@ function isHeld(
   if (mayAcceptThroughRelay(state.floating.gate, name)) return true;
   return (
     usesGate(env.cluster) &&
-    floatingAddressesOfPackage(env.cluster, name).some(({ prefix }) => mayPassGate(state.floating.gate, prefix.address))
+    floatingAddressesOfPackage(env.cluster, name).some(({ id }) => mayPassGate(state.floating.gate, id))
   );
 }
 
@@ -246,7 +246,7 @@ export function areAddressesReady(
   if (!areAddressesInPlace(context, addresses)) return false;
   const opens = env.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
   if (!opens || !usesGate(env.cluster) || addresses.length === 0) return true;
-  const texts = addresses.map(({ prefix }) => prefix.address);
+  const texts = addresses.map(({ id }) => id);
   return isGateOpenFor(state.floating.gate, now, texts);
 }
 
@@ -279,7 +279,7 @@ export function announceNewAddresses(context: TakeoverContext, addresses: readon
     startAnnouncementBurst(state.announcer, now, {
       net: floating.net,
       nic: activeNicForNet(context, floating.net)!,
-      address,
+      address: floating.prefix.address,
       cause: 'new-file',
     });
     return false;

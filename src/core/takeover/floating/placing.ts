@@ -15,18 +15,12 @@ import type { KernelNetworkChange } from '../../action.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { isRoutedNet } from '../../configured/routed.js';
-import { samePrefix } from '../../wire/ip.js';
+import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import {
-  type FloatingAddress,
-  floatingAddresses,
-  findFloatingAddress,
-  nicAddressKey,
-  floatingKernelAddress,
-} from '../floating-address.js';
+import { type FloatingAddress, floatingAddresses, nicAddressKey, floatingKernelAddress } from '../floating-address.js';
 import {
   detachRoutesFromLeavingSources,
   enablePromoteSecondaries,
@@ -35,7 +29,7 @@ import {
 import { hasFailedDad } from '../identity.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
 import { joinInterfaceFailover, requestKernelChange } from '../pending-changes.js';
-import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { floatingInterfaceNames, addressIdOn, findFloatingAddressOn } from '../floating-interfaces.js';
 import { orphanedPrefixRoutes } from '../prefix-routes.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
@@ -70,14 +64,15 @@ export interface AddressLocation {
 function expectedLocations({ env, state }: TakeoverContext): Map<string, AddressLocation[]> {
   const found = new Map<string, AddressLocation[]>();
   const put = (location: AddressLocation): void => {
-    const known = found.get(location.address.local);
+    const id = addressIdOn(env, location.nic, location.address.local);
+    const known = found.get(id);
     if (known) known.push(location);
-    else found.set(location.address.local, [location]);
+    else found.set(id, [location]);
   };
   const { ordered } = state.floating;
   for (const nic of floatingInterfaceNames(env)) {
     for (const address of env.host[nic]?.addresses ?? []) {
-      if (findFloatingAddress(env.cluster, address.local) && !(nicAddressKey(nic, address) in ordered))
+      if (findFloatingAddressOn(env, nic, address.local) && !(nicAddressKey(nic, address) in ordered))
         put({ nic, address });
     }
   }
@@ -102,7 +97,7 @@ export function reconcileAddresses(
   const leaving = new Set<string>();
   for (const floating of floatingAddresses(context.env.cluster)) {
     if (spared.has(floating.package)) continue;
-    const found = there.get(floating.prefix.address) ?? [];
+    const found = there.get(floating.id) ?? [];
     const isServed = served.has(floating);
     const isPlaced = isServed && !waitsForHost(context, floating, found);
     const nic = isPlaced ? targetInterfaceFor(context, floating) : null;
@@ -125,7 +120,7 @@ export function reconcileAddresses(
       });
     }
     if (nic === null) {
-      if (found.length === 0) clearTakeoverAlarm(context, refusalKey(floating.prefix.address));
+      if (found.length === 0) clearTakeoverAlarm(context, refusalKey(floating.id));
       continue;
     }
     used.add(nic);
@@ -155,7 +150,7 @@ function prefixRouteDeletions(
     const leaving = new Set(addressesHere(deletes));
     if (observed === undefined || leaving.size === 0) return [];
     const staying = [
-      ...observed.addresses.filter(({ local }) => !findFloatingAddress(env.cluster, local)),
+      ...observed.addresses.filter(({ local }) => !findFloatingAddressOn(env, nic, local)),
       ...addressesHere([...expected, ...adds]).filter((address) => !leaving.has(address)),
     ];
     return orphanedPrefixRoutes(observed, [...leaving], staying).map((route) => ({ do: 'delete-route', route }));
@@ -258,7 +253,14 @@ function labelField({ env }: TakeoverContext, { label }: FloatingAddress, nic: s
 }
 
 /** Returns the addresses whose prefix routes make one for the floating address unnecessary. */
-function stationaryOn({ env, state }: TakeoverContext, { net, prefix }: FloatingAddress): readonly Address[] {
+function stationaryOn(
+  { env, state }: TakeoverContext,
+  { net, prefix }: FloatingAddress,
+  nic: string,
+): readonly Address[] {
+  // An address with a lifetime would make the interface's own route to fe80::/64 expire with it.
+  if (isLinkLocal(prefix.address))
+    return env.host[nic]?.addresses.filter(({ local }) => !findFloatingAddressOn(env, nic, local)) ?? [];
   // FRR 10 derives no connected route from an address with `noprefixroute`. A single address shadows no subnet's route.
   if (isRoutedNet(env.cluster, net) && isSingle(prefix)) return [];
   return state.nets[net]?.portfolio.addresses ?? [];
@@ -271,7 +273,7 @@ function addition(context: TakeoverContext, floating: FloatingAddress, nic: stri
   const address = floatingKernelAddress(
     withPrefixLengthForReplies(context, floating),
     validS,
-    stationaryOn(context, floating),
+    stationaryOn(context, floating, nic),
   );
   const key = nicAddressKey(nic, address);
   if ((state.floating.refusals[key]?.until ?? 0) > now) return null;
@@ -305,7 +307,7 @@ function renewal(
   // The kernel refuses a lifetime of zero. The next lease extension brings another evaluation.
   if (validS <= 0) return null;
   const renewed = {
-    ...floatingKernelAddress(floating, validS, stationaryOn(context, floating)),
+    ...floatingKernelAddress(floating, validS, stationaryOn(context, floating, nic)),
     ...labelField(context, floating, nic),
     ...metricField(context, floating),
   };
@@ -368,7 +370,7 @@ export function recordAddressChangeResult(
     ordered.at = now;
     if (!isDone) continue;
     delete floating.refusals[key];
-    clearTakeoverAlarm(context, refusalKey(ordered.address.local));
+    clearTakeoverAlarm(context, refusalKey(addressIdOn(context.env, ordered.nic, ordered.address.local)));
   }
   if (failed !== undefined) refuse(context, id, failed);
   return added;
@@ -382,7 +384,7 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
   for (const [key, { nic, address, does }] of refused.length > 0 ? refused : left) {
     const times = (state.floating.refusals[key]?.times ?? 0) + 1;
     state.floating.refusals[key] = { times, until: now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST) };
-    const owner = findFloatingAddress(env.cluster, address.local)?.package ?? '';
+    const owner = findFloatingAddressOn(env, nic, address.local)?.package ?? '';
     const evidence = { does, text: failed.text, times };
     logEvent(context, {
       event: 'switch-failed',
@@ -399,7 +401,10 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
       does,
       error: `${failed.code} ${failed.text}`.trim(),
     };
-    raiseTakeoverAlarm(context, refusalKey(address.local), 'switch-failed', { kind: 'virtual-ip', ...facts });
+    raiseTakeoverAlarm(context, refusalKey(addressIdOn(env, nic, address.local)), 'switch-failed', {
+      kind: 'virtual-ip',
+      ...facts,
+    });
   }
 }
 
@@ -456,14 +461,15 @@ export function kernelAddressLookup({
     const isGone = (known: RequestedAddressChange | undefined): boolean =>
       known?.does === 'delete' && known.outcome === 'done';
     const found = new Set<string>();
-    for (const known of Object.values(ordered)) if (!isGone(known)) found.add(known.address.local);
+    for (const known of Object.values(ordered))
+      if (!isGone(known)) found.add(addressIdOn(env, known.nic, known.address.local));
     for (const nic of floatingInterfaceNames(env))
       for (const address of env.host[nic]?.addresses ?? [])
-        if (!isGone(ordered[nicAddressKey(nic, address)])) found.add(address.local);
+        if (!isGone(ordered[nicAddressKey(nic, address)])) found.add(addressIdOn(env, nic, address.local));
     return found;
   };
   let present: Set<string> | undefined;
-  return (addresses) => addresses.some(({ prefix }) => (present ??= collect()).has(prefix.address));
+  return (addresses) => addresses.some(({ id }) => (present ??= collect()).has(id));
 }
 
 /** Returns whether each address is on the interface where it belongs. */

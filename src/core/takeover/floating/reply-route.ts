@@ -6,7 +6,7 @@
  */
 import { isRoutedNet } from '../../configured/routed.js';
 import type { IpPrefix } from '../../../config/cluster.js';
-import { samePrefix } from '../../wire/ip.js';
+import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import type { Ms, Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
@@ -36,6 +36,7 @@ export function withPrefixLengthForReplies(context: TakeoverContext, floating: F
 function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
   // On a routed network, the routes to the clients usually belong to a routing daemon, and baton does not record them.
   if (!isSingle(prefix) || isRoutedNet(env.cluster, net)) return true;
+  if (isLinkLocal(prefix.address)) return false;
   const contains = (family: 4 | 6, address: string, prefixLength: number): boolean =>
     family === prefix.family &&
     !isSingle({ family, prefixLength }) &&
@@ -76,7 +77,7 @@ export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
   for (const floating of floatingAddresses(env.cluster)) {
     const problem = mine.has(floating.package) ? whyCannotAnswer(context, floating) : null;
     if (problem === null) continue;
-    const { address } = floating.prefix;
+    const address = floating.id;
     since[address] = before[address] ?? now;
     if (now < since[address] + ALARM_AFTER) continue;
     raiseTakeoverAlarm(context, `unanswerable ${address}`, 'unsuitable', {

@@ -9,14 +9,14 @@ import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js'
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 
-export function isRepairDelayed({ state, now }: TakeoverContext, { prefix }: FloatingAddress): boolean {
-  return (state.floating.tampering[prefix.address]?.holdUntil ?? now) > now;
+export function isRepairDelayed({ state, now }: TakeoverContext, { id }: FloatingAddress): boolean {
+  return (state.floating.tampering[id]?.holdUntil ?? now) > now;
 }
 
 /** Logs and counts the repair of an address that another program added or removed. */
 export function recordTampering(context: TakeoverContext, floating: FloatingAddress, nic: string, cause: Cause): void {
   const { state, now } = context;
-  const { address } = floating.prefix;
+  const address = floating.id;
   const times = (state.floating.tampering[address]?.times ?? 0) + 1;
   const { holdUntil, isAlarming } = repairBackOff(times, now);
   state.floating.tampering[address] = { times, holdUntil };

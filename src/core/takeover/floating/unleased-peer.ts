@@ -7,7 +7,8 @@ import { nodeOfMac } from '../announce/address-conflict.js';
 import { cancelAnnouncements } from '../announce/announce.js';
 import type { AddressClaim } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress, floatingAddressesOfPackage } from '../floating-address.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import { findFloatingAddressOn } from '../floating-interfaces.js';
 import { activeNicForNet } from '../own-nets.js';
 import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim.js';
 import { setJobState } from './job.js';
@@ -16,7 +17,7 @@ import { setJobState } from './job.js';
 export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {
   const { env, state, now, peers, servingPermission } = context;
   const { firstClaims } = state.floating;
-  const floating = findFloatingAddress(env.cluster, claim.address);
+  const floating = findFloatingAddressOn(env, nic, claim.address);
   // This node serves without a lease only while it hears nothing from the peer's daemon, which would also announce.
   if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased())
     return false;
@@ -28,7 +29,7 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
   if (nic !== activeNicForNet(context, floating.net)) return false;
   const node = nodeOfMac(context, claim.mac);
   if (claim.mac !== floating.mac && (node === null || node === env.self.name)) return false;
-  const answer = { address: claim.address, mac: claim.mac };
+  const answer = { address: floating.id, mac: claim.mac };
   firstClaims.probes[floating.package] = {
     dueAt: now,
     silentRounds: 0,

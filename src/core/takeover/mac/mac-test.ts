@@ -12,9 +12,9 @@
  * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
  */
 import type { Cause } from '../../reporting/cause.js';
-import { isLinkLocal, ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
+import { ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
 import { arpProbe, arpRequest } from '../../wire/arp.js';
-import { ipFamily, linkLocalAddressOfMac } from '../../wire/ip.js';
+import { ipFamily, linkLocalAddressOfMac, isLinkLocal } from '../../wire/ip.js';
 import { readMac } from '../../wire/mac.js';
 import { macvlanName } from '../../wire/macvlan.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
@@ -25,15 +25,9 @@ import { addressesBlockedByConfigChange } from '../../membership/leases/lease-co
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { parseAddressClaim } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
-import {
-  type FloatingAddress,
-  floatingAddresses,
-  floatingMacs,
-  findFloatingAddress,
-  isAddedByBaton,
-} from '../floating-address.js';
+import { type FloatingAddress, floatingAddresses, floatingMacs, isAddedByBaton } from '../floating-address.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
-import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { floatingInterfaceNames, findFloatingAddressOn } from '../floating-interfaces.js';
 import { countDroppedInput } from '../state.js';
 import { isMacvlanInUse, isMacUnusedOnOtherNics } from './macvlan.js';
 import type { MacReachabilityTest, MacReachabilityTestsState } from './state.js';
@@ -60,7 +54,7 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
   for (const floating of floatingAddresses(env.cluster)) {
     // Skip an address that a configuration change has put on hold (rule F4), because its MAC may still be in use on
     // another node.
-    if (barred.includes(floating.prefix.address)) continue;
+    if (barred.includes(floating.id)) continue;
     const nic =
       served.has(floating.package) && floating.mac !== undefined ? activeNicForNet(context, floating.net) : null;
     const name = nic === null ? null : macvlanName(nic, floating.mac ?? '');
@@ -97,9 +91,9 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
  */
 function usedBefore(context: TakeoverContext, name: string, nic: string, mac: string): MacReachabilityTest['use'] {
   if (isMacvlanInUse(context, name)) return 'mac';
-  const { cluster, host } = context.env;
-  const isLeft = host[nic]?.addresses.some(
-    (address) => isAddedByBaton(address) && findFloatingAddress(cluster, address.local)?.mac === mac,
+  const { env } = context;
+  const isLeft = env.host[nic]?.addresses.some(
+    (address) => isAddedByBaton(address) && findFloatingAddressOn(env, nic, address.local)?.mac === mac,
   );
   return isLeft === true ? 'plain' : 'wait';
 }

@@ -17,10 +17,10 @@ import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress, nicAddressKey } from '../floating-address.js';
+import { nicAddressKey } from '../floating-address.js';
 import type { RequestedAddressChange } from '../floating/state.js';
 import { requestKernelChange } from '../pending-changes.js';
-import { type MacvlanSpec, requiredMacvlans } from '../floating-interfaces.js';
+import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating-interfaces.js';
 import type { MacvlanState } from './state.js';
 
 const RETRY_FIRST: Ms = 100;
@@ -49,7 +49,7 @@ export function isMacvlanInUse({ env, state }: TakeoverContext, name: string): b
   const isGone = (known: RequestedAddressChange | undefined): boolean =>
     known?.does === 'delete' && known.outcome === 'done';
   if (Object.values(ordered).some((known) => known.nic === name && !isGone(known))) return true;
-  const there = env.host[name]?.addresses.filter(({ local }) => findFloatingAddress(env.cluster, local)) ?? [];
+  const there = env.host[name]?.addresses.filter(({ local }) => findFloatingAddressOn(env, name, local)) ?? [];
   return there.some((address) => !isGone(ordered[nicAddressKey(name, address)]));
 }
 

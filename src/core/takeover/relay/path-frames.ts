@@ -9,7 +9,7 @@ import {
   type RelayPath,
 } from '../../wire/path-test.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress } from '../floating-address.js';
+import { findFloatingAddressOn } from '../floating-interfaces.js';
 import { activeNicForNet } from '../own-nets.js';
 
 /** How long a node listens for test frames after a request. */
@@ -28,11 +28,11 @@ export function localEnd(
   context: TakeoverContext,
   { net, family }: Pick<RelayPath, 'net' | 'family'>,
 ): LocalEnd | null {
-  const { host, cluster } = context.env;
+  const { env } = context;
   const nic = activeNicForNet(context, net);
   if (nic === null) return null;
-  const { mac, mtu, addresses } = host[nic]!;
-  const own = addresses.find((it) => it.family === family && findFloatingAddress(cluster, it.local) === undefined);
+  const { mac, mtu, addresses } = env.host[nic]!;
+  const own = addresses.find((it) => it.family === family && findFloatingAddressOn(env, nic, it.local) === undefined);
   return { nic, mtu, endpoint: { mac, address: own?.local ?? ALL_HOSTS[family] } };
 }
 

@@ -198,7 +198,7 @@ function maySwitch(context: TakeoverContext, name: string, relay: OutgoingRelay)
 export function mayHoldAddresses({ env, state }: TakeoverContext, name: string): boolean {
   const { gate } = state.floating;
   if (gate.known === null) return true;
-  return floatingAddressesOfPackage(env.cluster, name).some(({ prefix }) => mayPassGate(gate, prefix.address));
+  return floatingAddressesOfPackage(env.cluster, name).some(({ id }) => mayPassGate(gate, id));
 }
 
 function finishSwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): void {

@@ -7,7 +7,6 @@ import { memoizeByObject } from '../../base/computed-once.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import { isRoutedNet } from '../../configured/routed.js';
-import { ipFamily } from '../../wire/ip.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isOwnMac, parseAddressClaim } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
@@ -90,7 +89,7 @@ function sendDueProbes({ env, now, out }: TakeoverContext, net: NetState): void 
     out.push({
       kind: 'send-frame',
       nic: active.nic,
-      bytes: buildAddressProbeFrame(active, ipFamily(address), address),
+      bytes: buildAddressProbeFrame(env.cluster, active, address),
     });
 }
 

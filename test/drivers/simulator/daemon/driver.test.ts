@@ -50,7 +50,13 @@ function open(also: (input: Input) => void = () => {}): void {
     runDirectory,
     macvlans: [],
     disk,
-    wiring: { listens: new Set(['10.77.0.1']), port: 7789, arp: 'probes', floating: ['10.77.0.100'] },
+    wiring: {
+      listens: new Set(['10.77.0.1']),
+      port: 7789,
+      arp: 'probes',
+      idOn: (_, address) => address,
+      floating: ['10.77.0.100'],
+    },
     offsetMs: OFFSET_MS,
     settle: () => {},
     mayChange: () => {

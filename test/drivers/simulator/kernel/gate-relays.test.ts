@@ -122,7 +122,13 @@ describe('a relay without a drain', () => {
   test('the source node may send for the linger time, which a renewal does not extend', () => {
     const trace = { answered: () => {}, chance: null, counted: [] };
     const maySend = (): boolean =>
-      source.gate.passesOutput({ family: 4, source: VIP, destination: '10.77.0.3', what: 'echo-answer', trace });
+      source.gate.passesOutput('eth0', {
+        family: 4,
+        source: VIP,
+        destination: '10.77.0.3',
+        what: 'echo-answer',
+        trace,
+      });
     write(source, 'forwarding');
     run(25);
     write(source, 'forwarding');
