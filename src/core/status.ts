@@ -367,6 +367,8 @@ export interface MembershipStatus {
   term: number;
   /** Whether there is a coordinator with a majority, as far as this node knows. */
   quorum: boolean;
+  /** Set under the rules of `quorum: none`, where nobody votes and either node can be the coordinator on its own. */
+  needsNoQuorum?: true;
   /** A description of what the node is waiting for, such as `waiting for beta, gamma`. */
   waiting?: string;
   /** The stable code for `waiting`. */

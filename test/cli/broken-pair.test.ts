@@ -73,6 +73,19 @@ test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
   );
 });
 
+test('the plain status of a pair with `quorum: none` speaks of neither quorum nor voters', () => {
+  const { arbiter: _arbiter, ...common } = membership;
+  const solo: MembershipStatus = { ...common, voters: ['alpha'], needsNoQuorum: true };
+  const packages = [{ ...web, ready: { ok: true, blockers: [], why: [] } }];
+  const healthy = { ...withoutArbiter, membership: solo, packages, alarms: [] };
+  expect(shown(healthy)).not.toMatch(/quorum|vote/);
+  expect(shown(healthy, true)).toContain('voters: alpha');
+  const waiting = { ...solo, coordinator: null, quorum: false, waiting: 'waiting until a ping target answers' };
+  const stranded = shown({ ...withoutQuorum, membership: waiting });
+  expect(stranded).toContain('no coordinator: waiting until a ping target answers');
+  expect(stranded).not.toMatch(/ quorum|vote/);
+});
+
 test('without the arbiter, status says that losing the standby node also stops the package', () => {
   expect(shown(withoutArbiter)).toContain('web would also stop if beta failed now');
   const arbiter = { ...membership.arbiter!, reachable: true };

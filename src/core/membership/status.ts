@@ -276,6 +276,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
     role: election.role,
     term: record.term,
     quorum: hasQuorum(context),
+    ...(state.kind === 'solo' && { needsNoQuorum: true }),
     ...(waiting !== undefined && {
       waiting: context.env.wording.quorumWait(waiting),
       waitingFor: waiting.code,

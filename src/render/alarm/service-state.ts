@@ -234,9 +234,9 @@ function reasonOf(
   if (doubt === 'heard-by-coordinator')
     return `${self} cannot reach ${node}, but the coordinator ${membership?.coordinator} has not started a failover`;
   if (cause === 'quorum') {
-    if (doubt === null) return 'the cluster has no quorum';
+    if (doubt === null) return `the cluster ${lostQuorumPhrase(status)}`;
     if (hasNodeAlarm(status, 'node-removed')) return `${self} has been removed from the cluster`;
-    const lack = doubt === 'not-member' ? 'has not joined the cluster yet,' : 'has no quorum';
+    const lack = doubt === 'not-member' ? 'has not joined the cluster yet,' : lostQuorumPhrase(status);
     return `${self} ${lack} and cannot reach ${unreachedNodes(status).join(', ')}`;
   }
   if (state === 'unclean') return `it could not be stopped completely on ${node}`;
@@ -261,6 +261,11 @@ function unreachedNodes(status: NodeStatus): string[] {
   // A voter that this node's configuration no longer lists may still be running under the former one.
   const listed = [self, '@arbiter', ...peers.map(({ node }) => node)];
   return [...silent.map(({ node }) => node), ...(membership?.voters ?? []).filter((name) => !listed.includes(name))];
+}
+
+/** Completes a sentence about a node that has no coordinator. A pair with `quorum: none` has no quorum that it could lose. */
+export function lostQuorumPhrase({ membership }: NodeStatus): string {
+  return membership?.needsNoQuorum ? 'cannot serve' : 'has no quorum';
 }
 
 /** The nodes that a node without a quorum cannot reach may have a quorum of their own. */

@@ -1,4 +1,5 @@
 /** Finds the problems of nodes, heartbeat paths and quorum that have no alarm, and the restrictions that operators have set. */
+import { lostQuorumPhrase } from '../alarm/service-state.js';
 import { startDaemonFix } from '../alarm/fix.js';
 import type { NodeStatus } from '../../core/status.js';
 import { nodeStateLabel } from '../events/states.js';
@@ -18,7 +19,7 @@ export function clusterFindings(status: NodeStatus): Finding[] {
 function quorumFindings(status: NodeStatus): Finding[] {
   const { node, membership } = status;
   if (membership?.quorum !== false || hasAlarm(status, 'no-quorum')) return [];
-  const title = `Node ${node} has no quorum`;
+  const title = `Node ${node} ${lostQuorumPhrase(status)}`;
   const text = `${title}${membership.waiting === undefined ? '' : ` (${membership.waiting})`}.`;
   const action = 'Check that the other nodes are running and can be reached.';
   return [{ ...createFact(node, 'no-quorum', { node }, text), title, action, topic: 'quorum' }];

@@ -4,7 +4,7 @@ import { describeAlarm } from '../alarm/describe.js';
 import { fixByRequests, hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason } from '../../core/reporting/availability.js';
-import type { ServiceState } from '../alarm/service-state.js';
+import { lostQuorumPhrase, type ServiceState } from '../alarm/service-state.js';
 import type { ClusterRequest } from '../../core/request.js';
 import type { Reason } from '../../core/reporting/reason.js';
 import { describeReason, isReasonAbout } from '../wording/reasons.js';
@@ -80,7 +80,7 @@ function explainLostQuorum(context: PackageContext): PackageCause {
   const missing = status.peers.filter(({ node }) => !isNodeOnline(status, node));
   const names = missing.map(({ node }) => node);
   const covers: Topic[] = ['quorum', 'alarm arbiter-unreachable', ...names.map((node): Topic => `node ${node}`)];
-  const noQuorum = `${self} has no quorum`;
+  const noQuorum = `${self} ${lostQuorumPhrase(status)}`;
   if (isCutOff(status)) {
     const own = nics.filter(({ node }) => node === self);
     const why = [`${describeDownNics(own).join('; ')}, so ${noQuorum}`];

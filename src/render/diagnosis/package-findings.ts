@@ -1,6 +1,7 @@
 /** Reports the verdict on each package that is not fully served. Packages with the same cause and fix share one finding. */
 import { catalogEntry } from '../alarm/catalog.js';
 import {
+  lostQuorumPhrase,
   serviceLabel,
   serviceSentence,
   serviceStates,
@@ -106,7 +107,7 @@ function describeGroup(status: NodeStatus, members: readonly ServiceState[], rea
   return {
     ...alike[0]!,
     alike,
-    title: first.cause === 'quorum' ? `Node ${status.node} has no quorum` : `${subject} ${state}`,
+    title: first.cause === 'quorum' ? `Node ${status.node} ${lostQuorumPhrase(status)}` : `${subject} ${state}`,
     text: members.length === 1 ? alike[0]!.text : `${subject} ${state === 'down' ? 'DOWN' : state}: ${reason}.`,
     effect: effectOf(first, abbreviateList(members.map(serviceLabel))),
     packages: members.map(({ name }) => name),

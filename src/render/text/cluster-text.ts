@@ -58,17 +58,21 @@ function membershipText(
 ): string[] {
   const { coordinator, term, quorum, waiting, leaseLeftMs, arbiter } = membership;
   const why = waiting === undefined ? '' : `: ${waiting}`;
-  const who = coordinator === null ? paint.bad('no coordinator') : `coordinator ${paint.bold(coordinator)}`;
+  const showsVotes = isVerbose || !membership.needsNoQuorum;
+  const who =
+    coordinator === null
+      ? paint.bad(`no coordinator${showsVotes ? '' : why}`)
+      : `coordinator ${paint.bold(coordinator)}`;
   const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${formatTimeSpan(leaseLeftMs)} left`;
   const parts = [
     who,
     ...(isVerbose ? [`term ${term}`, stateVersionText(membership)] : []),
-    quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`),
+    ...(showsVotes ? [quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`)] : []),
     ...(isVerbose || leaseLeftMs === null ? [lease] : []),
     gate === 'open' ? paint.good('gate open') : `gate ${gate}`,
   ];
   if (arbiter !== undefined) parts.push(arbiterState(arbiter, paint));
-  return [parts.join(', '), ...votersText(membership, paint), ...fencesText(membership, paint)];
+  return [parts.join(', '), ...(showsVotes ? votersText(membership, paint) : []), ...fencesText(membership, paint)];
 }
 
 /** A restarted node has its stored cluster state, but learns only from a coordinator which version is committed. */
