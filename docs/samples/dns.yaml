@@ -3,6 +3,7 @@ cluster: dns
 key: /etc/baton/cluster.key
 log: { format: text }
 quorum: none
+onTargetLoss: keep # the last server keeps serving while the router is away
 nets:
   public: { heartbeat: public, targets: [10.77.0.254] }
 nodes:

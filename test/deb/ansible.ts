@@ -27,6 +27,11 @@ const daemonPid = (on: DebianMachine): string => on.run('systemctl show --value 
 const addResource = (line: string): (() => void) =>
   controller.edit(TEMPLATE, RESOURCES, `${RESOURCES}      - ${line}\n`);
 
+/** Starts a web server that passes the sample's health check. */
+function startCheckedService(on: DebianMachine): void {
+  on.run('mkdir /srv/www; touch /srv/www/health; systemd-run python3 -m http.server --directory /srv/www 80');
+}
+
 /** Pings the virtual IP every millisecond while `during` runs, and throws if a reply is missing. */
 async function withoutLoss({ lan }: DebianTestSite, during: () => Promise<unknown>): Promise<string> {
   const { sent, lost } = (await countLostPings(lan.name, [ADDRESS], during))[0]!;
@@ -49,6 +54,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller = new AnsibleController(site);
     controller.admit(site.alpha, '10.77.0.1');
     controller.admit(site.beta, '10.77.0.2');
+    for (const on of [site.alpha, site.beta]) startCheckedService(on);
     controller.variables['baton_package_file'] = debFile(site, DEB_VERSIONS.first);
     assert.match((await controller.play(['--check', '--diff'])).text, /would install baton[^]*^\+cluster: shop$/m);
     for (const on of [site.alpha, site.beta]) assert.equal(on.run('find /etc /run /usr /var -name "baton*"'), '');
@@ -77,6 +83,19 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     lan.run('ping', '-c', '1', '-w', '1', '10.77.0.101');
     assert.deepEqual([alpha, beta].map(daemonPid), pids);
     assert.equal((await controller.play()).changed, 0);
+    return result;
+  },
+
+  async 'a tie-breaker is added without loss'(site) {
+    const witness = site.addServer('witness', 9);
+    await witness.boot();
+    controller.admit(witness, '10.77.0.9');
+    const undo = controller.edit('inventory.yml', 'hosts: {}', 'hosts: { witness: { ansible_host: 10.77.0.9 } }');
+    const result = await withoutLoss(site, () => controller.play());
+    await waitUpToAMinute('the tie-breaker votes', () => site.alpha.run('baton status').includes('beta, the arbiter'));
+    // The later steps expect a plain pair.
+    undo();
+    await controller.play();
     return result;
   },
 
@@ -128,7 +147,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller.edit(TEMPLATE, 'log:', 'commandsFrom: local-file\nlog:');
     await controller.play();
     await isRefused(site, /nothing was changed/, addResource('service: [/usr/bin/no-such-program]'));
-    controller.edit(TEMPLATE, RESOURCES, `    checks: [{ command: [/usr/bin/true] }]\n${RESOURCES}`);
+    controller.edit('inventory.yml', 'cluster_checks: [', 'cluster_checks: [{ command: [/usr/bin/true] }, ');
     await controller.play(['--check']);
     await controller.play();
     assert.match(site.beta.run('baton file show'), /usr\/bin\/true/);
@@ -138,6 +157,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     const gamma = site.addServer('gamma', 3);
     await gamma.boot();
     controller.admit(gamma, '10.77.0.3');
+    startCheckedService(gamma);
     runTool('sh', ['-c', 'dpkg-scanpackages --multiversion . > Packages'], { cwd: site.shared });
     gamma.run("echo 'deb [trusted=yes] file:/srv/shared ./' > /etc/apt/sources.list");
     controller.edit('inventory.yml', '  vars:', '    gamma: { ansible_host: 10.77.0.3 }\n  vars:');

@@ -9,7 +9,8 @@
 - name: Start the tie-breaker
   ansible.builtin.command:
     argv: [baton, join, '-', --tie-breaker]
-    stdin: '{{ _baton_credentials.stdout }}'
+    # Without the filter, Ansible 2.14 turns JSON text into a dictionary, and passes that in Python's syntax.
+    stdin: '{{ _baton_credentials.stdout | string }}'
   delegate_to: '{{ baton_tie_breaker }}'
   register: _baton_joined
   changed_when: _baton_joined.stdout | default('') is match('Wrote ')
