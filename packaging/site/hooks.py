@@ -9,7 +9,8 @@ from mkdocs.structure.files import File, Files
 ROOT = Path(__file__).resolve().parents[2]
 INDEX = 'docs/README.md'
 SECTIONS = {
-    'docs/getting-started': 'Getting started',
+    'docs/guide': 'Guide',
+    'docs/getting-started': 'Concepts and deployment',
     'docs/configuring': 'Configuring',
     'docs/recipes': 'Recipes',
     'docs/operating': 'Operating',

@@ -40,7 +40,7 @@ for name in null zero full random urandom tty; do touch dev/$name; mount --bind 
 for disk in $DISKS; do cp -a "\${disk#*=}" "dev/\${disk%=*}"; done
 mkdir dev/pts; mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts; ln -s pts/ptmx dev/ptmx
 mkdir -p srv/shared old; mount --bind "$SHARED" srv/shared
-echo "$NAME" > etc/hostname; hostname "$NAME"
+[ -s ../upper/etc/hostname ] || echo "$NAME" > etc/hostname; hostname -F etc/hostname
 pivot_root . old; umount -l /old; mount --make-rshared /
 exec env -i container=lxc ${UNPRIVILEGED} /lib/systemd/systemd`;
 

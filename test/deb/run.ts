@@ -7,7 +7,7 @@ import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { DEB_VERSIONS } from './life-cycle.js';
-import { DEB_PARTS } from './parts.js';
+import { DEB_PARTS, PART_NICS } from './parts.js';
 import { buildDeb, buildRpm, debianRoot } from './root.js';
 import { DebianTestSite } from './site.js';
 
@@ -62,7 +62,7 @@ async function main(): Promise<void> {
   try {
     mkdirSync(shared);
     // Only the parts that upgrade need a second version.
-    const hasUpgrade = hasLifeCycle || parts.includes('ansible') || parts.includes('tie-breaker');
+    const hasUpgrade = parts.some((part) => ['guide', 'life-cycle', 'ansible', 'tie-breaker'].includes(part));
     let file = '';
     await timed('the packages are built', () => {
       for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
@@ -74,10 +74,10 @@ async function main(): Promise<void> {
       await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
     let base = '';
     await timed(`Debian ${suite} is installed`, () => {
-      base = debianRoot(suite, ['man-db', 'zsh', 'python3-apt'], CACHE_HAPROXY);
+      base = debianRoot(suite, ['man-db', 'zsh', 'python3-apt', 'ifupdown', 'curl'], CACHE_HAPROXY);
     });
     for (const part of parts) {
-      const built = (site = new DebianTestSite(base, join(folder, part), shared));
+      const built = (site = new DebianTestSite(base, join(folder, part), shared, PART_NICS[part]));
       await timed(`${part}: two servers boot`, () => built.boot());
       for (const [name, step] of Object.entries(DEB_PARTS[part]!)) await timed(name, () => step(built));
       site = undefined;

@@ -55,6 +55,8 @@ describe.skipIf(!HAS_MKDOCS || CHROMIUM_PATH === undefined)('the site (needs mkd
 
     for (const [query, target] of [
       ['startWait', 'docs/reference/configuration.html#quorum'],
+      ['replace a node', 'docs/guide/replacing-a-server.html#replace-or-reinstall-a-node'],
+      ['ipv6', 'docs/guide/everyday-changes.html#add-an-ipv6-address'],
       ['site power loss', 'docs/operating/troubleshooting.html#recovering-from-a-site-power-loss'],
     ] as const) {
       await page.getByRole('textbox', { name: 'Search' }).pressSequentially(query);

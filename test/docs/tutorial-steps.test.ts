@@ -1,10 +1,18 @@
 /** The tutorial test must notice a block that it cannot run, and output that differs from the page. */
 import { expect, test } from 'vitest';
-import { missingSampleLines, parseTutorial } from './tutorial-steps.js';
+import { applyDiff, missingSampleLines, parseTutorial } from './tutorial-steps.js';
 
 test('the tutorial parser rejects a block without a host and sample output without a command', () => {
   expect(() => parseTutorial('```sh\nbaton status\n```\n')).toThrow('# On HOST');
-  expect(() => parseTutorial('**unplug the cable of eth0**\n```text\nup\n```\n')).toThrow('does not follow a command');
+  expect(() => parseTutorial('**unplug the cable of eth0 on alpha**\n```text\nup\n```\n')).toThrow(
+    'does not follow a command',
+  );
+});
+
+test('an edit keeps the comments of the file, and must match in exactly one place', () => {
+  expect(applyDiff('a: 1 # why\nb: 2\nc: 3', ' a: 1\n-b: 2\n+b: 4')).toBe('a: 1 # why\nb: 4\nc: 3');
+  expect(() => applyDiff('a: 1', '   a: 1\n+b: 2')).toThrow('in 0 places');
+  expect(() => applyDiff('a: 1\na: 1', '-a: 1')).toThrow('in 2 places');
 });
 
 test('sample output may differ in numbers and spacing, but not in words, interfaces or addresses', () => {

@@ -1,35 +1,67 @@
 /**
- * Parses a tutorial into the steps that a reader performs:
+ * Parses a page of the guide, or the migration page, into the steps that a reader performs:
  *
- *   - A block that begins with `# On HOST` has one command on each line.
- *   - A block that begins with `# On HOST, append to PATH` has the text to append.
+ *   - The lines below `# On HOST` are commands. A comment `# prints TEXT` after one is an excerpt of its output.
+ *   - The lines below `# On HOST, append to PATH` or `# On HOST, create PATH` are the text to write.
+ *   - The lines below `# On HOST, edit PATH` are a diff.
  *   - A `text` block is an excerpt of the output of the preceding command.
- *   - Four phrases in bold, such as **cut the power to beta**, are actions on the hardware.
+ *   - A phrase in bold that names an action, such as **cut the power to beta**, is done by hand.
  */
 
-export type TutorialStep =
-  | { kind: 'command'; hosts: string[]; line: string; sample?: string }
-  | { kind: 'append'; hosts: string[]; path: string; text: string }
-  | { kind: 'cable'; nic: string; connected: boolean }
-  | { kind: 'power'; host: string; on: boolean };
+const MANUAL_ACTIONS = {
+  unplug: /^unplug the cable of (?<nic>\w+) on (?<host>\w+)$/,
+  reconnect: /^reconnect the cable of (?<nic>\w+) on (?<host>\w+)$/,
+  'power-off': /^cut the power to (?<host>\w+)$/,
+  'power-on': /^power (?<host>\w+) on again$/,
+  replace: /^set up a new server as (?<host>\w+)$/,
+  'new-package': /^replace the package file$/,
+};
+
+export interface ManualStep {
+  kind: 'manual';
+  action: keyof typeof MANUAL_ACTIONS;
+  host?: string;
+  nic?: string;
+}
+
+export type TypedStep =
+  | { kind: 'command'; hosts: string[]; line: string; sample?: string | undefined }
+  | { kind: 'file'; hosts: string[]; verb: string; path: string; text: string };
+
+export type TutorialStep = TypedStep | ManualStep;
 
 const HOSTS: Record<string, string[]> = { 'both servers': ['alpha', 'beta'], 'a client': ['client'] };
 
-function parseBlock(block: string): TutorialStep[] {
-  const [header = '', ...lines] = block.trimEnd().split('\n');
-  const [, where, path] = /^# On ([\w ]+)(?:, append to (\/\S+))?$/.exec(header) ?? [];
+function parsePart(part: string): TutorialStep[] {
+  const [header = '', ...lines] = part.trimEnd().split('\n');
+  const [, where, verb, path] = /^# On ([\w ]+)(?:, (append to|create|edit) (\/\S+))?$/.exec(header) ?? [];
   if (where === undefined) throw new Error(`A block in a tutorial must begin with "# On HOST", not with: ${header}`);
   const hosts = HOSTS[where] ?? [where];
-  if (path !== undefined) return [{ kind: 'append', hosts, path, text: lines.join('\n') }];
-  return lines.map((line) => ({ kind: 'command', hosts, line }));
+  if (path !== undefined) return [{ kind: 'file', hosts, verb: verb!, path, text: lines.join('\n') }];
+  return lines.map((line) => ({ kind: 'command', hosts, line, sample: /# prints (\S+)/.exec(line)?.[1] }));
 }
 
-function parsePhrase(phrase: string): TutorialStep[] {
-  const cable = /^(unplug|reconnect) the cable of (\w+)$/.exec(phrase);
-  if (cable) return [{ kind: 'cable', nic: cable[2]!, connected: cable[1] === 'reconnect' }];
-  const [, off, on] = /^cut the power to (\w+)$|^power (\w+) on again$/.exec(phrase) ?? [];
-  const host = off ?? on;
-  return host === undefined ? [] : [{ kind: 'power', host, on: on !== undefined }];
+export function parsePhrase(phrase: string): ManualStep[] {
+  return Object.entries(MANUAL_ACTIONS).flatMap(([action, pattern]) => {
+    const match = pattern.exec(phrase);
+    return match === null ? [] : [{ kind: 'manual', action: action as ManualStep['action'], ...match.groups }];
+  });
+}
+
+/** Applies a diff of one hunk, which may omit the file's comments. Throws unless its old lines match in exactly one place. */
+export function applyDiff(text: string, diff: string): string {
+  const lines = text.split('\n');
+  const hunk = diff.split('\n');
+  const old = hunk.filter((line) => !line.startsWith('+')).map((line) => line.slice(1));
+  const places = [...lines.keys()].filter((at) => old.every((line, i) => lines[at + i]?.replace(/ #.*/, '') === line));
+  if (places.length !== 1) throw new Error(`This edit matches in ${places.length} places:\n${diff}\n\n${text}`);
+  let at = places[0]!;
+  for (const line of hunk) {
+    if (line.startsWith('+')) lines.splice(at, 0, line.slice(1));
+    if (line.startsWith('-')) lines.splice(at, 1);
+    else at++;
+  }
+  return lines.join('\n');
 }
 
 export function parseTutorial(markdown: string): TutorialStep[] {
@@ -37,7 +69,7 @@ export function parseTutorial(markdown: string): TutorialStep[] {
   for (const [, language, block, phrase] of markdown.matchAll(/^```(\w*)\n([^]*?)^```$|\*\*([^*]+)\*\*/gm)) {
     const last = steps.at(-1);
     if (block === undefined) steps.push(...parsePhrase(phrase!.replace(/\s+/g, ' ')));
-    else if (language !== 'text') steps.push(...parseBlock(block));
+    else if (language !== 'text') steps.push(...block.split(/^(?=# On )/m).flatMap(parsePart));
     else if (last?.kind === 'command') last.sample = block;
     else throw new Error(`This sample output does not follow a command:\n${block}`);
   }

@@ -1,19 +1,19 @@
 /**
- * Follows both tutorials and the migration guide word for word, on servers that boot this host's Debian from an overlay, with the shipped
- * systemd units and the default timing. The output of each command must match the sample on the page.
- * BATON_TUTORIAL_VERBOSE=1 prints all output.
+ * Follows the migration page and the setup of a single server word for word, on servers that boot this host's Debian from
+ * an overlay, with the shipped systemd units and the default timing. The output of each command must match the sample on the page.
+ * BATON_DEB_VERBOSE=1 prints all output.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { hasSystemd } from '../daemon/systemd.js';
-import type { DebianMachine, CommandOutcome } from '../deb/machine.js';
 import { DebianTestSite } from '../deb/site.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { readRepositoryFile, REPOSITORY_ROOT } from './markdown.js';
-import { missingSampleLines, parseTutorial, type TutorialStep } from './tutorial-steps.js';
+import { TutorialReader } from './tutorial-reader.js';
+import { parseTutorial } from './tutorial-steps.js';
 
 /** Disables this host's services and name servers in the overlay, and installs baton from the checkout, which is /srv/shared. */
 const INSTALL = `set -e
@@ -26,14 +26,8 @@ printf '#!/bin/sh\\nexec %s /srv/shared/bin/baton.js "$@"\\n' "$3" > usr/bin/bat
 cp "$2"/docs/*.service etc/systemd/system/
 systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service systemd-firstboot.service getty.target timers.target`;
 
-/** A reader repeats these commands until they show the expected state. All others must succeed at once. */
-const READ_ONLY = /^(?:baton (?:status|why)|curl|ping|ip -4)\b/;
-
-/** Boots the named servers, and removes them when the test ends. */
-async function bootSite(
-  names: string[],
-  nics: string[],
-): Promise<{ site: DebianTestSite; servers: Map<string, DebianMachine> }> {
+/** Boots the pair and a third host, and removes them when the test ends. */
+async function bootSite(nics: string[]): Promise<{ site: DebianTestSite; reader: TutorialReader }> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-tutorial-'));
   // The upper layer of an overlay must not be inside its lower layer.
   execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
@@ -43,8 +37,8 @@ async function bootSite(
     execFileSync('umount', ['--lazy', folder]);
     rmdirSync(folder);
   });
-  const all = [site.alpha, site.beta, site.addServer('gamma', 9)];
-  const servers = all.filter(({ name }) => names.includes(name));
+  const gamma = site.addServer('gamma', 9);
+  const servers = [site.alpha, site.beta, gamma];
   for (const { name } of servers)
     execFileSync('unshare', [
       '--mount',
@@ -57,80 +51,32 @@ async function bootSite(
       process.execPath,
     ]);
   await Promise.all(servers.map((server) => server.boot()));
-  return { site, servers: new Map(servers.map((server) => [server.name, server])) };
-}
-
-async function bootPairAndThirdHost(): ReturnType<typeof bootSite> {
-  const { site, servers } = await bootSite(['alpha', 'beta', 'gamma'], ['eth0']);
   site.alpha.run('ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl start ssh');
   site.allowSsh();
-  site.allowSsh(servers.get('gamma'));
-  return { site, servers };
+  site.allowSsh(gamma);
+  return { site, reader: new TutorialReader(site.lan, servers) };
 }
 
-/**
- * Runs a command on the client. The time limit ends a connection attempt that would otherwise wait for a TCP
- * retransmission.
- */
-function runOnClient({ lan }: DebianTestSite, line: string): CommandOutcome {
-  const args = ['netns', 'exec', lan.name, 'timeout', '0.5', 'sh', '-c', line];
-  const { status, stdout } = spawnSync('ip', args, { encoding: 'utf8', env: { PATH: process.env['PATH'] } });
-  return { ok: status === 0, text: stdout };
-}
-
-async function perform(step: TutorialStep, site: DebianTestSite, servers: Map<string, DebianMachine>): Promise<void> {
-  switch (step.kind) {
-    case 'cable':
-      return void site.lan.ip(`link set alpha-${step.nic} ${step.connected ? 'up' : 'down'}`);
-    case 'power':
-      return step.on ? site.restorePower(servers.get(step.host)!) : site.cutPower(servers.get(step.host)!);
-    case 'append':
-      for (const host of step.hosts) servers.get(host)!.run(`cat >> ${step.path} <<'END'\n${step.text}\nEND`);
-      return;
-    case 'command': {
-      const { line, sample = '' } = step;
-      const run = async (host: string): Promise<string> => {
-        const { ok, text } = host === 'client' ? runOnClient(site, line) : await servers.get(host)!.tryAsync(line);
-        const transcript = `${host}# ${line}\n${text}`;
-        expect({ ok, missing: missingSampleLines(sample, text) }, transcript).toEqual({ ok: true, missing: [] });
-        return transcript;
-      };
-      const transcripts = await Promise.all(
-        step.hosts.map((host) =>
-          READ_ONLY.test(line) ? vi.waitFor(() => run(host), { timeout: 30_000, interval: 300 }) : run(host),
-        ),
-      );
-      if (process.env['BATON_TUTORIAL_VERBOSE'] === '1') console.log(transcripts.join('\n'));
-    }
+async function followSections(reader: TutorialReader, page: string, headings: string[]): Promise<void> {
+  const sections = readRepositoryFile(page).split(/^## /m);
+  for (const heading of headings) {
+    const steps = parseTutorial(sections.find((section) => section.startsWith(heading)) ?? '');
+    expect(steps, heading).not.toEqual([]);
+    for (const step of steps) if (step.kind !== 'manual') await reader.type(step);
   }
 }
 
-const readGuide = (page: string): string => readRepositoryFile(`docs/getting-started/${page}.md`);
-const stepsOf = (page: string): TutorialStep[] => parseTutorial(readGuide(page));
-
-const hardwareActions = (steps: TutorialStep[]): TutorialStep[] =>
-  steps.filter(({ kind }) => kind === 'cable' || kind === 'power');
-
 test.runIf(asRoot && hasSystemd)(
-  'the setup from the single-server tutorial survives a pulled cable',
+  'a single server that is set up as the manual says survives a pulled cable',
+  { timeout: 300_000 },
   async () => {
-    const steps = stepsOf('tutorial-nic-failover');
-    expect(hardwareActions(steps)).toMatchObject([{ connected: false }, { connected: true }]);
-    const { site, servers } = await bootSite(['alpha'], ['eth0', 'eth1']);
-    for (const step of steps) await perform(step, site, servers);
+    const { site, reader } = await bootSite(['eth0', 'eth1']);
+    await followSections(reader, 'docs/configuring/networks.md', ['Interface failover on a single server']);
+    site.lan.ip('link set alpha-eth0 down');
+    await expect
+      .poll(() => reader.run('client', 'ping -c 1 10.77.0.1'), { timeout: 30_000 })
+      .toMatchObject({ ok: true });
   },
-  300_000,
-);
-
-test.runIf(asRoot && hasSystemd)(
-  'the setup from the two-node tutorial survives a power failure and, with its arbiter, a frozen daemon',
-  async () => {
-    const steps = stepsOf('tutorial-cluster');
-    expect(hardwareActions(steps)).toMatchObject([{ on: false }, { on: true }]);
-    const { site, servers } = await bootPairAndThirdHost();
-    for (const step of steps) await perform(step, site, servers);
-  },
-  300_000,
 );
 
 const keepalivedConfig = (priority: number): string => `vrrp_instance web {
@@ -145,15 +91,9 @@ const keepalivedConfig = (priority: number): string => `vrrp_instance web {
 test.runIf(asRoot && hasSystemd && existsSync('/usr/sbin/keepalived'))(
   'the migration guide leads from keepalived to a pair with a tie-breaker, and back, without losing a ping',
   async () => {
-    const sections = readGuide('migrating').split(/^## /m);
-    const { site, servers } = await bootPairAndThirdHost();
-    const follow = async (...headings: string[]): Promise<void> => {
-      for (const heading of headings) {
-        const steps = parseTutorial(sections.find((section) => section.startsWith(heading)) ?? '');
-        expect(steps, heading).not.toEqual([]);
-        for (const step of steps) await perform(step, site, servers);
-      }
-    };
+    const { site, reader } = await bootSite(['eth0']);
+    const follow = (...headings: string[]): Promise<void> =>
+      followSections(reader, 'docs/getting-started/migrating.md', headings);
     for (const [node, priority] of [
       [site.alpha, 150],
       [site.beta, 100],
@@ -176,11 +116,12 @@ test.runIf(asRoot && hasSystemd && existsSync('/usr/sbin/keepalived'))(
     // The last ping may be on its way when the client stops.
     expect(pings.lost).toBeLessThanOrEqual(1);
     await follow('6.');
-    await perform(
-      { kind: 'command', hosts: ['beta'], line: 'baton status --check', sample: 'voters: alpha, beta, the arbiter' },
-      site,
-      servers,
-    );
+    await reader.type({
+      kind: 'command',
+      hosts: ['beta'],
+      line: 'baton status --check',
+      sample: 'voters: alpha, beta, the arbiter',
+    });
   },
   600_000,
 );

@@ -46,11 +46,13 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
   });
 
   test("the manual's command removes the gate after the container is gone", async () => {
-    const [, rules] = /^nft '(.+)'$/m.exec(readFileSync('docs/getting-started/containers.md', 'utf8'))!;
+    const [, command] = /^docker compose run --rm baton (.+)$/m.exec(
+      readFileSync('docs/getting-started/containers.md', 'utf8'),
+    )!;
     const tables = (): string => site.namespaceOf('gamma').run('nft', 'list', 'tables');
     await podman.compose('gamma', 'down');
     expect(tables()).toContain('table inet baton');
-    await podman.compose('gamma', 'run', '--rm', '-T', 'baton', 'nft', rules!);
+    await podman.compose('gamma', 'run', '--rm', '-T', 'baton', ...command!.split(' '));
     expect(tables()).toBe('');
   });
 });

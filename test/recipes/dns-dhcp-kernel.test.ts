@@ -1,4 +1,4 @@
-/** Follows docs/getting-started/virtual-ip.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP. */
+/** Follows the two commands of docs/recipes/dns.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP. */
 import { readFileSync, rmSync } from 'node:fs';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { isProgramInPath } from '../../drivers/program.js';
@@ -36,7 +36,7 @@ test.skipIf(reason !== null)(
     expect(alpha.run('find /etc /var/lib /run -path "*/baton/*"')).toBe('');
     alpha.run('rm -r /run/systemd/system/batond.service.d; systemctl daemon-reload');
 
-    const instructions = parseSection(readFileSync('docs/getting-started/virtual-ip.md', 'utf8'), 'Setting it up');
+    const instructions = parseSection(readFileSync('docs/recipes/dns.md', 'utf8'), 'Starting with two commands');
     assertTwoCommandsSuffice(instructions);
     for (const instruction of instructions) await follow(site, instruction);
     expect([serves(alpha), serves(beta)]).toEqual([false, true]);

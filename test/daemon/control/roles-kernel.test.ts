@@ -187,13 +187,13 @@ describe.skipIf(reason)(`roles on the real kernel ${reason ?? ''}`, () => {
         return runAs(lab, 'alpha', role, commands);
       }),
     );
+    const names = rows.map((row) => `\`${row.replace(':', ' ')}\``);
+    const permissions = rows.map((_, i) => columns.map((column) => tableCell(column[i]!, columns[0]![i]!)).join(' | '));
     const table = [
       ['Command', ...roles],
       ['---', ...roles.map(() => '---')],
-      ...rows.map((row, i) => [
-        `\`${row.replace(':', ' ')}\``,
-        ...columns.map((column) => tableCell(column[i]!, columns[0]![i]!)),
-      ]),
+      // Commands with the same permissions share a row.
+      ...[...new Set(permissions)].map((cells) => [names.filter((_, i) => permissions[i] === cells).join(', '), cells]),
     ]
       .map((cells) => `| ${cells.join(' | ')} |\n`)
       .join('');
