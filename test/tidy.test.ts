@@ -144,6 +144,7 @@ describe('layers', () => {
         'configured/address-label.ts',
         'configured/arbiter-location.ts',
         'configured/routed.ts',
+        'configured/target-loss.ts',
         'membership/leases/lease-duration.ts',
         'wire/macvlan.ts',
       ],

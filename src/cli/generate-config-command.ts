@@ -14,12 +14,13 @@ import { listDefaultGateways, listHostNics, type HostNic } from '../host/host.js
 import { probeLayer2Connectivity } from '../host/network/segment-probe.js';
 import { draftNewConfig, type ConfigDraft } from './setup/draft.js';
 import { protectionText, summarizeProtection, type ProtectionSummary } from './output/protection-text.js';
+import { findKeepalivedVirtualIps, withoutVirtualIps } from './setup/keepalived/virtual-ips.js';
 import type { LocalNode } from './setup/local-daemon.js';
 import { chooseNetworks, type NetworkWishes } from './setup/network-choice.js';
 import type { PauseCause } from '../host/pause-cause.js';
 import { gatherProtectionFacts } from './setup/protection.js';
 import { withoutSilentGateways } from './setup/silent-gateways.js';
-import { isEthernet, surveyHostNetworks, whyNicIsUnusable, type HostNetworkSurvey } from './setup/survey.js';
+import { surveyHostNetworks, whyNicIsUnusable, type HostNetworkSurvey } from './setup/survey.js';
 import { BatonCommand, CommandFailure } from './command.js';
 import { replaceFileSync } from '../config/replace-file.js';
 
@@ -37,6 +38,7 @@ interface InitialConfigOptions {
   cluster?: string | undefined;
   wishes?: NetworkWishes;
   pauseCause?: PauseCause | null;
+  keepalivedFiles?: readonly string[];
 }
 
 export const interfaceFlag = (byDefault: string): Interfaces.OptionFlag<string[] | undefined> =>
@@ -57,18 +59,24 @@ export abstract class GenerateConfigCommand extends BatonCommand {
   static override enableJsonFlag = true;
 
   /**
-   * Detects the networks of this host without changing anything: all of them, unless there are `wishes`. `near` has the
-   * addresses of virtual IPs or peers. Throws `CommandFailure` if it cannot.
+   * Detects the networks of this host without changing anything. `near` has the addresses of virtual IPs or peers, and
+   * `primaries` the interfaces that need no address. Throws `CommandFailure` if it cannot.
    */
-  protected async surveyHost(near: readonly string[] = [], wishes?: NetworkWishes): Promise<HostNetworkSurvey> {
+  protected async surveyHost(
+    near: readonly string[],
+    primaries: readonly string[],
+    virtualIps = findKeepalivedVirtualIps(),
+  ): Promise<{ found: HostNetworkSurvey; host: HostNic[] }> {
     let found: HostNetworkSurvey;
     let host: HostNic[];
     try {
-      host = await listHostNics();
-      const pairs = await probeLayer2Connectivity(
-        host.filter((nic) => isEthernet(nic) && whyNicIsUnusable(nic) === null),
+      host = withoutVirtualIps(await listHostNics(), virtualIps);
+      const pairs = await probeLayer2Connectivity(host.filter((nic) => whyNicIsUnusable(nic) === null));
+      // A standby gateway may reach the Internet through the active one.
+      const gateways = (await listDefaultGateways()).filter(
+        ({ address, nic }) => !virtualIps.some((it) => it.address === address && it.nic === nic),
       );
-      found = surveyHostNetworks(host, pairs, await listDefaultGateways(), near);
+      found = surveyHostNetworks(host, pairs, gateways, near, primaries);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       throw new CommandFailure(
@@ -77,14 +85,14 @@ export abstract class GenerateConfigCommand extends BatonCommand {
           : message,
       );
     }
-    if (found.nets.length === 0)
+    if (found.nets.every(({ addresses }) => addresses.length === 0))
       throw new CommandFailure(
         [
           'no usable Ethernet interface on this host has an IP address; configure one and run the command again',
           ...found.notes,
         ].join('\n'),
       );
-    return wishes === undefined ? found : chooseNetworks(found, host, wishes);
+    return { found, host };
   }
 
   protected async reportProtection(cluster: Cluster, self: LocalNode): Promise<ProtectionSummary> {
@@ -97,9 +105,18 @@ export abstract class GenerateConfigCommand extends BatonCommand {
   protected async generateInitialConfig(
     config: string,
     node: string,
-    { cluster = node, wishes, pauseCause }: InitialConfigOptions = {},
+    { cluster = node, wishes, pauseCause, keepalivedFiles }: InitialConfigOptions = {},
   ): Promise<ConfigDraft> {
-    const survey = await withoutSilentGateways(await this.surveyHost(wishes?.addresses, wishes));
+    const { interfaces = [], addresses = [] } = wishes ?? {};
+    const virtualIps = findKeepalivedVirtualIps(keepalivedFiles);
+    const isOpen = interfaces.length + addresses.length === 0;
+    const inUse = isOpen ? virtualIps.flatMap(({ nic, vrrpNic }) => [nic ?? [], vrrpNic ?? []].flat()) : [];
+    const { found, host } = await this.surveyHost(addresses, [...interfaces, ...inUse], virtualIps);
+    for (const net of found.nets) net.hasVirtualIp = virtualIps.some(({ nic }) => nic === net.primary);
+    const also = found.nets
+      .filter(({ primary, isUplink }, i) => inUse.includes(primary) || (isOpen && i === 0 && isUplink))
+      .map(({ primary }) => primary);
+    const survey = await withoutSilentGateways(wishes ? chooseNetworks(found, host, { ...wishes, also }) : found);
     return draftNewConfig(cluster, join(dirname(resolve(config)), 'cluster.key'), node, survey, pauseCause);
   }
 

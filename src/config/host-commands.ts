@@ -3,7 +3,7 @@
  * that another node may try, and a monitor exits with 7 if the resource is certainly absent.
  */
 import { PACKAGE_ROUTE_PROTOCOL } from '../core/input.js';
-import type { CommandLine, PackageProgram } from './cluster.js';
+import type { CommandLine, PackageProgram, PackageResource } from './cluster.js';
 
 /**
  * The keywords by which `ip route show` and `ip rule show` can filter, each followed by a value. `dev` is excluded,
@@ -50,4 +50,10 @@ export function routingResourceCommands(what: 'route' | 'rule', text: string): P
     halt: shell(`! ${isThere} || ${ip} ${remove} || exit 2`),
     monitor: shell(`${isThere} || exit 7`),
   };
+}
+
+/** Returns the arguments of a `route` resource. A field for them would change the digest of existing files. */
+export function routeOfResource(resource: PackageResource): string | undefined {
+  const script = resource.kind === 'exec' ? resource.commands.start.at(-1)! : '';
+  return new RegExp(` route append proto ${PACKAGE_ROUTE_PROTOCOL} ([^|]+) `).exec(script)?.[1];
 }

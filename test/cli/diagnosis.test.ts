@@ -197,9 +197,7 @@ describe('doctor', () => {
           { nic: 'eth0', kind: 'socket', text: 'udp UNCONN 0 0 10.77.0.1%eth0:77890 0.0.0.0:*' },
         ],
       },
-      [
-        'note not-moved: Remove the reference to eth0, or add an equivalent bound socket for each interface of the network.',
-      ],
+      ['note not-moved: Add an equivalent bound socket for eth1.'],
     ],
     ['a sysctl that is absent without IPv6', { settings: [{ ...rp, value: null }] }, []],
     [
@@ -272,9 +270,25 @@ describe('doctor', () => {
     [
       'a policy rule',
       { naming: [{ nic: 'eth0', kind: 'rule', text: 'from all iif eth0 lookup 7' }] },
-      [
-        'note not-moved: Remove the reference to eth0, or add an equivalent policy rule for each interface of the network.',
-      ],
+      ['note not-moved: Add an equivalent policy rule for eth1.'],
+    ],
+    [
+      'a firewall rule',
+      { naming: [{ nic: 'eth0', kind: 'firewall', text: 'iifname "eth0" accept' }] },
+      ['note not-moved: Add eth1 beside eth0 in that rule or set.'],
+    ],
+    [
+      'a firewall rule that also names the standby',
+      { naming: ['eth0', 'eth1'].map((nic) => ({ nic, kind: 'firewall', text: 'iifname { "eth0", "eth1" } accept' })) },
+      [],
+    ],
+    [
+      'a firewall rule on a node without a standby',
+      {
+        self: { name: 'alpha', nets: [{ net: 'public', primary: 'eth0', standby: [], addresses: [] }] },
+        naming: [{ nic: 'eth0', kind: 'firewall', text: 'iifname "eth0" accept' }],
+      },
+      [],
     ],
     ['a routing daemon', process('bird'), ['note not-moved: Configure bird for the standby interfaces as well.']],
     [

@@ -17,7 +17,7 @@ import {
 export default class Discover extends GenerateConfigCommand {
   static override summary = "Generate a first configuration file from this host's network interfaces";
   static override description =
-    'Detects which interfaces share a layer 2 network, which of them has the IP addresses, and the default gateway. The file describes one network unless you name several, and the others are suggested in notes. Each interface sends five small broadcast frames for this, so the command needs root. It does not change the network configuration. The file is only printed unless you use --write. To add more servers afterward, run "baton join" on each of them.';
+    'Detects which interfaces share a layer 2 network, which of them has the IP addresses, and the default gateway. The file describes one network unless you name several or keepalived uses several, and the others are suggested in notes. Each interface sends five small broadcast frames for this, so the command needs root. It does not change the network configuration. The file is only printed unless you use --write. To add more servers afterward, run "baton join" on each of them.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --cluster shop --write',
@@ -32,7 +32,9 @@ export default class Discover extends GenerateConfigCommand {
       multiple: true,
       multipleNonGreedy: true,
     }),
-    interface: interfaceFlag('the network of --address, or else the one with the default route'),
+    interface: interfaceFlag(
+      'the network of --address, or else the one with the default route and those of keepalived',
+    ),
     write: Flags.boolean({
       description: 'Write the result to the configuration file (--config) instead of printing it',
       default: false,

@@ -46,7 +46,9 @@ export default class Import extends GenerateConfigCommand {
     try {
       const base: ConfigDraft = existsSync(flags.config)
         ? { text: textToExtend(flags.config), notes: [] }
-        : await this.generateInitialConfig(flags.config, flags.node);
+        : await this.generateInitialConfig(flags.config, flags.node, {
+            keepalivedFiles: (argv as string[]).map((text) => text.replace(`${flags.node}=`, '')),
+          });
       const imported = importKeepalived(base.text, parseCluster(base.text, flags.config), {
         files: argv as string[],
         self: flags.node,

@@ -2,19 +2,30 @@ import { Args, Flags } from '@oclif/core';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { runBatonCommand } from '../../companion/console/child-command.js';
-import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import type { Cluster } from '../../config/cluster.js';
+import { routeOfResource } from '../../config/host-commands.js';
 import { writeNewKeyFile } from '../../config/key.js';
-import { endpointOfCheck } from '../../config/model/check-endpoint.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
 import { replaceFileSync } from '../../config/replace-file.js';
-import { isHostPrefix, parseAddress, parsePrefix } from '../../config/values/address.js';
-import { floatingAddressesOfPackage, floatingAddressStrings } from '../../core/takeover/floating-address.js';
-import { listDefaultGateways, listHostNics } from '../../host/host.js';
-import { CommandFailure, EXIT } from '../command.js';
+import { isHostPrefix } from '../../config/values/address.js';
+import { isLinkLocal } from '../../core/health/targets/target-frames.js';
+import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
+import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { GenerateConfigCommand, interfaceFlag, nodeFlag, type SetupResult } from '../generate-config-command.js';
-import { CHECK_FORMS, parseCheckFlag, type CheckSetting } from '../setup/check-flag.js';
-import type { ConfigDraft } from '../setup/draft.js';
+import { assertChecksAreLocal, CHECK_FORMS, parseCheckFlag, type CheckSetting } from '../setup/check-flag.js';
+import { allNotes, type ConfigDraft } from '../setup/draft.js';
+import {
+  adviseOnRoutes,
+  defaultRouteVia,
+  isSameAddress,
+  parseGivenAddress,
+  placeRouter,
+  placeVirtualIp,
+  withRoles,
+  type GivenAddress,
+  type PlacedAddress,
+} from '../setup/init-addresses.js';
 import {
   draftFirstPackage,
   isCreatedByInit,
@@ -23,20 +34,26 @@ import {
   withChecks,
 } from '../setup/init-draft.js';
 import { localNodeOf, pathArguments, startDaemon, type LocalNode } from '../setup/local-daemon.js';
-import { findNetOfAddress, formatPrefix } from '../setup/network-choice.js';
+import { chooseNetworks, findNetOfAddress, formatPrefix } from '../setup/network-choice.js';
 import { findPauseCause } from '../../host/pause-cause.js';
-import { assertHostIsReady, assertNoEarlierCluster, findLocalUse, findRemoteUse } from '../setup/preconditions.js';
+import {
+  assertHostIsReady,
+  assertNoEarlierCluster,
+  findLocalUse,
+  findRemoteUse,
+  virtualIpsOn,
+} from '../setup/preconditions.js';
 import { waitForStatus, waitUntilSettled } from '../setup/protection.js';
 import { withoutSilentGateways } from '../setup/silent-gateways.js';
 import { isKeepalivedRunning } from '../setup/start-advice.js';
-import { allNotes } from '../setup/survey.js';
 import { allOrNothing, isPathTaken, type UndoList } from '../setup/undo.js';
 
 const APPLY_WITHIN_MS = 120_000;
 
 interface InitRequest {
   self: LocalNode;
-  addresses: IpPrefix[];
+  addresses: GivenAddress[];
+  routers: GivenAddress[];
   checks: CheckSetting[];
   cluster: string | undefined;
   interfaces: string[];
@@ -46,12 +63,14 @@ export default class Init extends GenerateConfigCommand {
   static override summary = 'Create a cluster with a virtual IP on this host, and start batond';
   static override description = [
     'Finds the interface and the router of the address, and makes sure that no machine answers for it. The command then writes the configuration file and the cluster key, checks this host, and starts batond. Without systemd, batond starts in the background. To add the second server, run "baton join" there.',
-    'If a step fails, the earlier steps are undone. The command refuses a configuration file or key that it did not write. You can repeat it, also with other checks as long as its file is unchanged.',
+    'If a step fails, the earlier steps are undone. The command refuses a configuration file or key that it did not write. Until you edit the file or a server joins, you can repeat the command to replace the addresses and checks.',
+    'For a gateway pair, give an address on each network. One public address is enough: write it as ADDRESS/LENGTH%INTERFACE, and name its router with --gateway. A link-local address names its interface in the same way. Uplinks that use DHCP or PPPoE are not supported.',
   ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %> 192.168.1.53 --check dns:example.lan',
     '<%= config.bin %> <%= command.id %> 10.77.0.100 fd77::100 --check http://127.0.0.1/health',
     "<%= config.bin %> <%= command.id %> 10.77.0.100 --check 'command:pg_isready -q' --dry-run",
+    '<%= config.bin %> <%= command.id %> 10.77.0.100 fe80::1%eth0 203.0.113.100/24%eth1 --gateway 203.0.113.254',
   ];
   static override strict = false;
   static override args = {
@@ -60,6 +79,11 @@ export default class Init extends GenerateConfigCommand {
   static override flags = {
     check: Flags.string({
       description: `Health check that a server must pass: ${CHECK_FORMS}`,
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
+    gateway: Flags.string({
+      description: 'Router for a default route that moves with the virtual IPs; repeat it for IPv6',
       multiple: true,
       multipleNonGreedy: true,
     }),
@@ -75,16 +99,16 @@ export default class Init extends GenerateConfigCommand {
     const self = localNodeOf(flags);
     const request: InitRequest = {
       self,
-      addresses: (argv as string[]).map(requireAddress),
+      addresses: (argv as string[]).map(parseGivenAddress),
+      routers: (flags.gateway ?? []).map(parseGivenAddress),
       checks: (flags.check ?? []).map(parseCheckFlag),
       cluster: flags.cluster,
       interfaces: flags.interface ?? [],
     };
     const before = isPathTaken(self.config) ? readClusterText(self.config) : null;
-    const draft = before === null ? await this.draftNewFile(request) : this.draftRepetition(before, request);
+    const draft = await (before === null ? this.draftNewFile(request) : this.draftRepetition(before, request));
     const cluster = parseCluster(draft.text, self.config);
-    assertChecksAreLocal(cluster);
-    if (before === null) await assertAddressesAreFree(cluster, self);
+    if (draft.text !== before) await assertChecksAreLocal(cluster, self.name);
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     for (const note of draft.notes) this.logToStderr(`note: ${note}`);
     const wasRunning = (await readStatus(self)) !== null;
@@ -95,14 +119,14 @@ export default class Init extends GenerateConfigCommand {
       if (before === null) createFiles(self.config, draft.text, cluster.key, undo);
       else if (draft.text !== before) {
         replaceFileSync(self.config, draft.text);
-        undo.add('the new checks may be active', async () => {
+        undo.add('the new file may be active', async () => {
           replaceFileSync(self.config, before);
           if (wasRunning) await this.apply(self);
         });
       }
       await assertHostIsReady(cluster, self, (line) => this.logToStderr(line));
       if (before === null) this.log(`Wrote ${self.config} and ${cluster.key}.`);
-      else this.log(`${draft.text === before ? 'Kept' : 'Replaced the checks in'} ${self.config}.`);
+      else this.log(`${draft.text === before ? 'Kept' : 'Replaced'} ${self.config}.`);
       if (starts) await this.start(cluster, self, undo);
       else if (wasRunning && draft.text !== before) await this.apply(self);
     });
@@ -112,36 +136,61 @@ export default class Init extends GenerateConfigCommand {
     return { ...draft, written: self.config, protection: await this.reportProtection(cluster, self) };
   }
 
-  private async draftNewFile({ self, addresses, checks, cluster, interfaces }: InitRequest): Promise<ConfigDraft> {
-    const key = join(dirname(self.config), 'cluster.key');
+  private async draftNewFile(request: InitRequest): Promise<ConfigDraft> {
+    const key = join(dirname(request.self.config), 'cluster.key');
     if (isPathTaken(key))
       throw new CommandFailure(
         `${key} already exists, and "baton init" did not write it\nIf no cluster needs that key, remove it and retry.`,
       );
-    await assertNoEarlierCluster(self);
-    const wanted = addresses.map(({ address }) => address);
-    const survey = await withoutSilentGateways(await this.surveyHost(wanted, { interfaces, addresses: wanted }));
-    const { nets } = survey;
-    const host = await listHostNics();
-    const placed = addresses.map((prefix) => ({
-      address: isHostPrefix(prefix) ? prefix.address : formatPrefix(prefix),
-      net: findNetOfAddress(nets, host, prefix.address) ?? nets[0]!,
-    }));
-    await assertNotOwnOrRouter(wanted);
-    const options = { cluster: cluster ?? self.name, key, node: self.name, pauseCause: findPauseCause() };
-    const draft = { text: draftFirstPackage(options, nets, { addresses: placed, checks }), notes: allNotes(survey) };
+    await assertNoEarlierCluster(request.self);
+    return this.draftFile(request, key, []);
+  }
+
+  /** `served` has the virtual IPs of an earlier run, which this host may hold. */
+  private async draftFile(request: InitRequest, key: string, served: PlacedAddress[]): Promise<ConfigDraft> {
+    const { self, addresses, checks, cluster = self.name, interfaces } = request;
+    const also = addresses.flatMap(({ nic }) => nic ?? []);
+    const wanted = addresses.filter((it) => !it.nic && !isLinkLocal(it.address)).map(({ address }) => address);
+    const { found, host } = await this.surveyHost(wanted, [...interfaces, ...also]);
+    const chosen = chooseNetworks(found, host, { interfaces, addresses: wanted, also });
+    const placed = addresses.map((it) =>
+      placeVirtualIp(it, chosen.nets, findNetOfAddress(chosen.nets, host, it.address)),
+    );
+    const routers = request.routers.map((it) => placeRouter(it, placed));
+    const gateways = await listDefaultGateways();
+    const added = placed.filter((it) => !served.some((old) => isSameAddress(it, old)));
+    await assertAddressesAreFree(added, routers.length === 0 ? gateways : []);
+    const nets = chosen.nets.map((net) => withRoles(net, placed, routers));
+    const survey = await withoutSilentGateways({ ...chosen, nets });
+    const options = { cluster, key, node: self.name, pauseCause: findPauseCause() };
+    const text = draftFirstPackage(options, survey.nets, {
+      addresses: placed.map((it) => ({
+        address: isHostPrefix(it) ? it.address : formatPrefix(it),
+        net: survey.nets.find(({ primary }) => primary === it.nic)!,
+      })),
+      routes: routers.map(defaultRouteVia),
+      checks,
+    });
+    const draft = { text, notes: [...allNotes(survey), ...adviseOnRoutes(nets, routers, gateways)] };
     this.assertValid(draft);
     return draft;
   }
 
-  /** Returns the existing file, with other checks if the request has them. Throws if the request asks for more. */
-  private draftRepetition(text: string, request: InitRequest): ConfigDraft {
+  /** Returns the existing file, or its replacement if the request differs. Throws if that would discard other changes. */
+  private async draftRepetition(text: string, request: InitRequest): Promise<ConfigDraft> {
     const { config } = request.self;
     const editAdvice = 'To change the cluster, edit that file, and run: baton apply';
     if (!isCreatedByInit(text))
       throw new CommandFailure(`${config} already exists, and "baton init" did not write it\n${editAdvice}`);
     const present = parseCluster(text, config);
-    const difference = findDifference(present, request);
+    const otherName = findOtherName(present, request);
+    const difference = otherName ?? findOtherAddresses(present, request);
+    if (otherName === null && difference !== null && isUneditedSinceInit(text))
+      return this.draftFile(
+        { ...request, cluster: present.name },
+        present.key,
+        virtualIpsOn(present, request.self.name),
+      );
     if (difference !== null) throw new CommandFailure(`${config} already exists, with ${difference}\n${editAdvice}`);
     const draft = { text: withChecks(text, request.checks), notes: [] };
     this.assertValid(draft);
@@ -171,58 +220,36 @@ export default class Init extends GenerateConfigCommand {
   }
 }
 
-function requireAddress(text: string): IpPrefix {
-  const prefix = parsePrefix(text, true);
-  if (prefix !== null) return prefix;
-  throw new CommandFailure(
-    `found "${text}"; expected an IP address such as 192.168.1.53\nIf it is part of a check, put the whole check in quotes.`,
-    EXIT.usage,
-  );
+function findOtherName(present: Cluster, { self, cluster }: InitRequest): string | null {
+  if (!present.nodes.some(({ name }) => name === self.name)) return `no node named ${self.name}`;
+  return cluster === undefined || cluster === present.name ? null : `the cluster name ${present.name}`;
 }
 
-/** Returns what the file has instead of the requested settings, or null. It ignores the checks. */
-function findDifference(present: Cluster, { self, addresses, cluster, interfaces }: InitRequest): string | null {
-  const hasPackage = present.packages.some(({ name }) => name === PACKAGE_NAME);
-  const served = hasPackage ? floatingAddressesOfPackage(present, PACKAGE_NAME).map(({ prefix }) => prefix) : [];
-  const listOf = (prefixes: IpPrefix[]): string => prefixes.map(formatPrefix).sort().join();
-  if (listOf(served) !== listOf(addresses))
-    return `other virtual IPs (${floatingAddressStrings(present).join(', ') || 'none'})`;
-  const own = present.nodes.find(({ name }) => name === self.name);
-  if (own === undefined) return `no node named ${self.name}`;
-  if (cluster !== undefined && cluster !== present.name) return `the cluster name ${present.name}`;
-  const primaries = own.nets.map(({ primary }) => primary);
+/** Returns what the file has instead of the requested addresses, routes and interfaces, or null. */
+function findOtherAddresses(present: Cluster, { self, addresses, routers, interfaces }: InitRequest): string | null {
+  const packages = present.packages.filter(({ name }) => name === PACKAGE_NAME);
+  const served = virtualIpsOn({ ...present, packages }, self.name);
+  const isServed = (given: GivenAddress): boolean =>
+    served.some((it) => formatPrefix(it) === formatPrefix(given) && it.nic === (given.nic ?? it.nic));
+  if (served.length !== addresses.length || !addresses.every(isServed))
+    return `other virtual IPs (${served.map(({ address }) => address).join(', ') || 'none'})`;
+  const routes = packages[0]!.resources.map(routeOfResource).filter((route) => route?.startsWith('default '));
+  if (routes.join() !== routers.map(defaultRouteVia).join()) return `other routes (${routes.join(', ') || 'none'})`;
+  const primaries = present.nodes.find(({ name }) => name === self.name)!.nets.map(({ primary }) => primary);
   return interfaces.every((name) => primaries.includes(name)) ? null : `the interface ${primaries.join(', ')}`;
 }
 
-function assertChecksAreLocal(cluster: Cluster): void {
-  for (const { target } of cluster.packages.find(({ name }) => name === PACKAGE_NAME)?.checks ?? []) {
-    const host = parseAddress(endpointOfCheck(target)?.host ?? '')?.address;
-    if (host !== undefined && floatingAddressStrings(cluster).includes(host))
-      throw new CommandFailure(
-        `a check of the virtual IP ${host} would also pass on a server whose own service is down; check 127.0.0.1 instead`,
-        EXIT.usage,
-      );
-  }
-}
-
-function addressInUse(problem: string): CommandFailure {
+/** This precedes the validation of the file, whose messages would name keys that the user has never seen. */
+async function assertAddressesAreFree(wanted: PlacedAddress[], gateways: DefaultGateway[]): Promise<void> {
+  const router = gateways.find((gateway) => wanted.some((it) => isSameAddress(it, gateway)));
+  const use = router
+    ? `${router.address} is already in use by the router`
+    : ((await findLocalUse(wanted)) ?? (await findRemoteUse(wanted)));
+  if (use === null) return;
   const advice = isKeepalivedRunning()
     ? 'To take the address over from keepalived, see "baton import --help".'
-    : 'Choose an unused address. If a baton cluster serves this one, add this host to it with "baton join".';
-  return new CommandFailure(`${problem}\n${advice}`);
-}
-
-/** This precedes the validation of the file, whose messages would name keys that the user has never seen. */
-async function assertNotOwnOrRouter(wanted: readonly string[]): Promise<void> {
-  const gateway = (await listDefaultGateways()).find(({ address }) => wanted.includes(address));
-  if (gateway) throw addressInUse(`${gateway.address} is already in use by the router`);
-  const use = await findLocalUse(wanted);
-  if (use !== null) throw addressInUse(use);
-}
-
-async function assertAddressesAreFree(cluster: Cluster, self: LocalNode): Promise<void> {
-  const use = await findRemoteUse(cluster, self.name);
-  if (use !== null) throw addressInUse(use);
+    : 'Choose an unused address that does not come from DHCP or PPPoE. If a baton cluster serves this one, add this host to it with "baton join".';
+  throw new CommandFailure(`${use}\n${advice}`);
 }
 
 /** The key comes first and is created exclusively, so that only one of two simultaneous commands goes on. */

@@ -8,6 +8,9 @@ import { ownAddresses } from '../../config/draft.js';
 import { addNodeToConfig, addNodeToPackages, type ConfigDraft } from '../setup/draft.js';
 import { isCreatedByInit } from '../setup/init-draft.js';
 import { localNodeOf } from '../setup/local-daemon.js';
+import { chooseNetworks } from '../setup/network-choice.js';
+import { matchUnaddressedNets } from '../setup/unaddressed-nets.js';
+import { routeOfResource } from '../../config/host-commands.js';
 import { findPauseCause } from '../../host/pause-cause.js';
 import { readFileScript, replaceFileScript } from '../setup/remote-files.js';
 import { joinAndServe } from '../setup/serving-join.js';
@@ -35,7 +38,7 @@ export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
   static override description = [
     'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
-    'In a cluster that "baton init" created, or with --serve, the command also adds this host to the packages that list all other nodes, checks the host, and starts batond. It then overwrites no file on this host, and undoes its steps if one fails. Packages with programs are included only with --serve.',
+    'In a cluster that "baton init" created, or with --serve, the command also adds this host to the packages that list all other nodes, checks the host, and starts batond. It then overwrites no file on this host, and undoes its steps if one fails. Packages with programs other than routes are included only with --serve.',
     'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, adds it to the configuration file on the node and, if the cluster is running, applies that file without interrupting clients. Run the command again during a key rotation.',
   ].join('\n\n');
   static override examples = [
@@ -161,12 +164,12 @@ export default class Join extends GenerateConfigCommand {
     interfaces: string[] = [],
   ): Promise<ConfigDraft> {
     const peers = cluster.nodes.flatMap(({ name }) => ownAddresses(cluster, name));
-    const draft = addNodeToConfig(
-      text,
-      cluster,
-      node,
-      await this.surveyHost(peers, interfaces.length > 0 ? { interfaces, addresses: [] } : undefined),
-    );
+    const known = await matchUnaddressedNets(cluster, interfaces);
+    const also = [...known.keys()];
+    const { found, host } = await this.surveyHost(peers, [...interfaces, ...also]);
+    const isRestricted = interfaces.some((name) => !known.has(name));
+    const survey = isRestricted ? chooseNetworks(found, host, { interfaces, addresses: [], also }) : found;
+    const draft = addNodeToConfig(text, cluster, node, survey, known);
     if (draft !== null) return draft;
     throw new CommandFailure(
       `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
@@ -180,7 +183,7 @@ function packagesToJoin({ nodes, packages }: Cluster, node: string, withPrograms
     (pkg) =>
       nodes.every(({ name }) => name === node || pkg.nodes.includes(name)) &&
       !pkg.nodes.includes(node) &&
-      (withPrograms || pkg.resources.every(({ kind }) => kind === 'address')),
+      (withPrograms || pkg.resources.every((it) => it.kind === 'address' || routeOfResource(it) !== undefined)),
   );
 }
 

@@ -152,23 +152,26 @@ const KINDS = {
  * Reports policy rules, sockets and other objects that refer to a NIC by name, because an interface failover does not
  * move them.
  */
-function notMoved({ naming, processes, cluster, daemon }: HostFacts): Diagnosis[] {
+function notMoved({ naming, processes, cluster, self, daemon }: HostFacts): Diagnosis[] {
   // Ignore batond's own sockets, because it binds them again after an interface failover.
   const isOwn = ({ nic, kind, text }: HostFacts['naming'][number]): boolean =>
     daemon !== null && kind === 'socket' && text.includes(`%${nic}:${cluster.port} `);
-  // A routed network has no interface failover.
-  if (cluster.nets.every(({ routed }) => routed)) return [];
-  const own = cluster.nodes.find(({ name }) => name === daemon?.status.node)?.nets ?? [];
-  const routedNics = own.flatMap(({ net, primary }) => (isRoutedNet(cluster, net) ? primary : []));
+  // Only a network with a standby has an interface failover.
+  const groups = self.nets.filter(({ standby }) => standby.length > 0).map((net) => [net.primary, ...net.standby]);
+  if (groups.length === 0) return [];
   const found = naming
-    .filter((it) => !isOwn(it) && !routedNics.includes(it.nic))
-    .map(({ nic, kind, text }): Diagnosis => {
-      return {
-        what: 'not-moved',
-        severity: 'note',
-        text: `a ${KINDS[kind]} refers to ${nic}, and will not follow the addresses in an interface failover: ${text}`,
-        fix: `Remove the reference to ${nic}, or add an equivalent ${KINDS[kind]} for each interface of the network.`,
-      };
+    .filter((it) => !isOwn(it))
+    .flatMap(({ nic, kind, text }): Diagnosis[] => {
+      const isCovered = (other: string): boolean =>
+        naming.some((it) => it.nic === other && [text, text.replaceAll(nic, other)].includes(it.text));
+      const missing = (groups.find((nics) => nics.includes(nic)) ?? []).filter((it) => !isCovered(it)).join(' and ');
+      if (missing === '') return [];
+      const problem = `a ${KINDS[kind]} refers to ${nic}, and will not follow the addresses in an interface failover: ${text}`;
+      const fix =
+        kind === 'firewall'
+          ? `Add ${missing} beside ${nic} in that rule or set.`
+          : `Add an equivalent ${KINDS[kind]} for ${missing}.`;
+      return [{ what: 'not-moved', severity: 'note', text: problem, fix }];
     });
   for (const { name, pid } of processesNamed(processes, 'bird', 'bird6', 'zebra', 'bgpd', 'ospfd')) {
     const text = `the routing daemon ${name} is running (process ${pid}), and baton does not move its routes in an interface failover`;

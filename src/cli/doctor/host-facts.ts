@@ -185,12 +185,25 @@ function interfaces(): HostFacts['interfaces'] {
   );
 }
 
+/** Returns the user's nftables rules, and a line for each set or map of interfaces. Sets of addresses can be huge. */
+export async function readFirewall(): Promise<string> {
+  const rules = stripGateTables((await commandOutput('nft', ['--terse', 'list', 'ruleset'])) ?? '');
+  const lines = [rules];
+  for (const [table, family, name] of rules.matchAll(/^table (\S+) (\S+) \{.*?^\}/gms))
+    for (const [, kind, set, type] of table.matchAll(/^\t(set|map) (\S+) \{\s+(type.*)/gm)) {
+      if (!/ifname|iface_index|[io]if\b/.test(type!) || type!.includes('addr')) continue;
+      const listing = await commandOutput('nft', ['list', kind!, family!, name!, set!]);
+      lines.push(listing?.replaceAll('\n', ' ') ?? '');
+    }
+  return lines.join('\n');
+}
+
 async function findNicReferences(nics: readonly string[]): Promise<HostFacts['naming']> {
   const [rules4, rules6, nexthops, firewall, sockets] = await Promise.all([
     commandOutput('ip', ['rule', 'show']),
     commandOutput('ip', ['-6', 'rule', 'show']),
     commandOutput('ip', ['nexthop', 'show']),
-    commandOutput('nft', ['--terse', 'list', 'ruleset']),
+    readFirewall(),
     commandOutput('ss', ['-Htuna']),
   ]);
   const found: HostFacts['naming'] = [];
@@ -209,7 +222,7 @@ async function findNicReferences(nics: readonly string[]): Promise<HostFacts['na
   seek('rule', rules4, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
   seek('rule', rules6, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
   seek('nexthop', nexthops, (nic) => [` dev ${nic} `]);
-  seek('firewall', firewall && stripGateTables(firewall), (nic) => [`"${nic}"`]);
+  seek('firewall', firewall, (nic) => [`"${nic}"`]);
   seek('socket', sockets, (nic) => [`%${nic}:`]);
   return found;
 }

@@ -1,9 +1,10 @@
 /** The summary with which `baton init` and `baton join` end: what protects the virtual IPs, what does not, and the next step. */
 import type { Cluster, Package } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
+import { warnChecksOfOneNode } from '../../config/rules/check-rules.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { keepsServingWithoutTarget } from '../../core/membership/without-quorum/isolation.js';
+import { keepsServingWithoutTarget } from '../../core/configured/target-loss.js';
 import type { NodeStatus } from '../../core/status.js';
 import { joinWithAnd } from '../../render/text/words.js';
 import { wrapWords } from '../../render/text/wrap.js';
@@ -61,7 +62,9 @@ function addPackage(summary: ProtectionSummary, cluster: Cluster, pkg: Package, 
       cluster.nets.some(({ targets }) => targets.length > 0);
     const condition = needsRouter ? ', if it reaches the router' : '';
     summary.protected.push(`A failed server. Another one takes over ${subject} after about ${time}${condition}.`);
-    if (checks !== '' && failing.length === 0)
+    const [mistake] = warnChecksOfOneNode(cluster, pkg);
+    if (mistake) summary.unprotected.push(`A failed service: ${mistake.text}.`);
+    else if (checks !== '' && failing.length === 0)
       summary.protected.push(`A failed service. The address moves to a server that passes the check ${checks}.`);
   }
   for (const [node, { fails }] of failing)

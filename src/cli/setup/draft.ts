@@ -8,7 +8,7 @@ import { assertNodeNameNotReserved } from '../../config/rules/reserved-names.js'
 import { ConfigEditor } from '../../config/editor.js';
 import type { PauseCause } from '../../host/pause-cause.js';
 import { toleratePauses } from './pause-tolerance.js';
-import { allNotes, type DiscoveredNet, type HostNetworkSurvey } from './survey.js';
+import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
 
 export interface ConfigDraft {
   text: string;
@@ -57,7 +57,34 @@ export interface NewClusterOptions {
   pauseCause: PauseCause | null;
 }
 
-export const networkName = (index: number): string => (index === 0 ? 'public' : `private${index}`);
+/** A network is dedicated to heartbeats if nothing shows that it carries other traffic. */
+const isDedicated = (net: DiscoveredNet, nets: readonly DiscoveredNet[]): boolean =>
+  net !== nets[0] && !net.hasVirtualIp && !net.isUplink && net.addresses.length > 0;
+
+/** The networks of a gateway are named `lan` and `wan`, and those of a server `public`. Further ones get a number. */
+export function networkName(net: DiscoveredNet, nets: readonly DiscoveredNet[]): string {
+  const isWan = ({ isUplink, addresses }: DiscoveredNet): boolean => isUplink === true || addresses.length === 0;
+  const served = nets.filter(({ hasVirtualIp }) => hasVirtualIp);
+  const isGateway = served.some(isWan) && !served.every(isWan);
+  const roleOf = (it: DiscoveredNet): string => {
+    if (isDedicated(it, nets)) return 'private';
+    if (!isGateway) return 'public';
+    return isWan(it) ? 'wan' : 'lan';
+  };
+  const role = roleOf(net);
+  const number = nets.filter((it) => roleOf(it) === role).indexOf(net) + 1;
+  return role === 'private' || number > 1 ? `${role}${number}` : role;
+}
+
+/** Returns the notes on the host and on the networks of a new file. */
+export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
+  const withoutTarget = nets.filter((net) => net.gateway === undefined && !isDedicated(net, nets));
+  const advice = withoutTarget.map(
+    (net) =>
+      `network ${networkName(net, nets)} has no ping target; with one, a silent fault of ${net.primary} also causes a failover while the network is quiet, or if it affects only one direction; choose a device that is always on, such as a switch, and add to that network under nets: targets: [ADDRESS]`,
+  );
+  return [...nets.flatMap((net) => net.notes), ...notes, ...advice];
+}
 
 /** Fills an empty file with the settings of a cluster whose only node is this host. */
 export function describeHost(
@@ -71,14 +98,18 @@ export function describeHost(
   file.set(['key'], key);
   file.set(['log'], { format: 'text' }, { isLine: true, comment: 'one readable line per message instead of JSON' });
   toleratePauses(file, pauseCause, hasFrugalTiming);
-  for (const [i, { gateway }] of nets.entries()) {
-    const net = { heartbeat: i === 0 ? 'public' : 'private', ...(gateway && { targets: [gateway] }) };
-    file.set(['nets', networkName(i)], net, {
+  for (const net of nets) {
+    const { gateway } = net;
+    const settings = {
+      heartbeat: isDedicated(net, nets) ? 'private' : 'public',
+      ...(gateway && { targets: [gateway] }),
+    };
+    file.set(['nets', networkName(net, nets)], settings, {
       isLine: true,
       ...(gateway && { comment: 'baton pings the gateway to verify that an interface works' }),
     });
   }
-  for (const [i, net] of nets.entries()) putNet(file, node, networkName(i), net);
+  for (const net of nets) putNet(file, node, networkName(net, nets), net);
 }
 
 /** Lets a new pair without a quorum serve while its router is away. */
@@ -103,13 +134,14 @@ export function draftNewConfig(
 
 /**
  * Adds a node to a configuration. Each of the host's networks is matched to the configured network on which other nodes
- * have the same subnet. Returns null if there is no match at all.
+ * have the same subnet, unless `known` maps its interface to one. Returns null if there is no match at all.
  */
 export function addNodeToConfig(
   text: string,
   cluster: Cluster,
   node: string,
   { nets, notes }: HostNetworkSurvey,
+  known: ReadonlyMap<string, string> = new Map(),
 ): ConfigDraft | null {
   assertNodeNameNotReserved(node);
   const file = new ConfigEditor(text);
@@ -118,14 +150,18 @@ export function addNodeToConfig(
   const more: string[] = [];
   for (const net of nets) {
     const subnets = net.addresses.map(subnetCidr);
-    const name = theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))))?.net;
+    const name =
+      known.get(net.primary) ??
+      theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))))?.net;
     const shared = net.addresses.find(({ address }) =>
       theirs.some(({ addresses }) => addresses.some((it) => it.address === address)),
     );
     if (shared !== undefined)
       more.push(`${net.primary} was left out because another node has ${shared.address} too, as behind a NAT`);
     else if (name === undefined)
-      more.push(`${net.primary} was left out because no other node has an address in ${subnets.join(' or ')}`);
+      more.push(
+        `${net.primary} was left out because no other node has an address in ${subnets.join(' or ') || 'its network'}`,
+      );
     else if (joined.has(name))
       more.push(`${net.primary} was left out because another interface with an address is already on network ${name}`);
     else {
@@ -165,6 +201,6 @@ export function setTieBreakerInConfig(text: string, address: string): string {
 
 function putNet(file: ConfigEditor, node: string, name: string, { primary, standby, addresses }: DiscoveredNet): void {
   const address = addresses.map(({ address: it, prefixLength }: IpPrefix) => `${it}/${prefixLength}`);
-  const net = { primary, ...(standby.length > 0 && { standby }), address: address.length === 1 ? address[0] : address };
+  const net = { primary, ...(standby.length > 0 && { standby }), address: address.length > 1 ? address : address[0] };
   file.set(['nodes', node, name], net, { isLine: true });
 }

@@ -23,13 +23,15 @@ export const isUneditedSinceInit = (text: string): boolean => stamp(text.replace
 export interface FirstPackage {
   /** Each virtual IP, with the network of the host that holds it. */
   addresses: { address: string; net: DiscoveredNet }[];
+  /** The routes that follow the addresses. */
+  routes?: string[];
   checks: CheckSetting[];
 }
 
 export function draftFirstPackage(
   options: NewClusterOptions,
   nets: readonly DiscoveredNet[],
-  { addresses, checks }: FirstPackage,
+  { addresses, routes = [], checks }: FirstPackage,
 ): string {
   const file = new ConfigEditor(HEADER);
   const hasFrugalTiming = nets.every(({ standby }) => standby.length === 0);
@@ -39,8 +41,10 @@ export function draftFirstPackage(
   });
   keepServingWithoutTarget(file);
   file.set(['packages', PACKAGE_NAME, 'nodes'], [options.node], { comment: 'in order of preference' });
-  const resources = addresses.map(({ address, net }) => ({ address, net: networkName(nets.indexOf(net)) }));
-  file.set(['packages', PACKAGE_NAME, 'resources'], resources);
+  const resources = addresses.map(({ address, net }) => ({ address, net: networkName(net, nets) }));
+  if (routes.length > 0)
+    file.set(['packages', PACKAGE_NAME, 'exclusive'], 'false', { comment: 'a route needs no fencing' });
+  file.set(['packages', PACKAGE_NAME, 'resources'], [...resources, ...routes.map((route) => ({ route }))]);
   return withChecks(file.text(), checks);
 }
 

@@ -5,10 +5,12 @@ import { CommandFailure, EXIT } from '../command.js';
 import { subnetHolds, whyNicIsUnusable, type DiscoveredNet, type HostNetworkSurvey } from './survey.js';
 
 export interface NetworkWishes {
-  /** The primary interfaces that the user has named. They take precedence over `addresses`. */
+  /** The primary interfaces that the user has named. If one has an address, they take precedence over `addresses`. */
   interfaces: readonly string[];
   /** The virtual IPs or peers whose networks are wanted. */
   addresses: readonly string[];
+  /** Interfaces that are wanted in addition, with or without an address. */
+  also?: readonly string[];
 }
 
 export const formatPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/${prefixLength}`;
@@ -25,28 +27,35 @@ export function findNetOfAddress(
 }
 
 const describeNet = ({ primary, addresses }: DiscoveredNet): string =>
-  `${primary} (${addresses.map(formatPrefix).join(', ')})`;
+  `${primary} (${addresses.map(formatPrefix).join(', ') || 'no address'})`;
 
 /** Keeps the wanted networks, or else the most likely one. Throws `CommandFailure` if the host lacks a wanted network. */
 export function chooseNetworks(
   { nets, notes }: HostNetworkSurvey,
   host: readonly HostNic[],
-  { interfaces, addresses }: NetworkWishes,
+  { interfaces, addresses, also = [] }: NetworkWishes,
 ): HostNetworkSurvey {
   const refuse = (problem: string, fix: string): never => {
     throw new CommandFailure(`${problem}\nThis host has ${nets.map(describeNet).join(', ')}. ${fix}`, EXIT.usage);
   };
-  const named = interfaces.map((name) => {
+  const netOfNic = (name: string): DiscoveredNet => {
     const nic = host.find((it) => it.nic === name);
-    const why = nic === undefined ? 'it does not exist' : (whyNicIsUnusable(nic) ?? 'it has no lasting address');
+    const why = nic === undefined ? 'it does not exist' : whyNicIsUnusable(nic);
     const net = nets.find(({ primary }) => primary === name);
     return net ?? refuse(`interface ${name} cannot be used, because ${why}`, 'Choose one of these.');
-  });
+  };
+  const hasAddress = (net: DiscoveredNet): boolean => net.addresses.length > 0;
+  const named = interfaces.map(netOfNic);
   const netOf = (address: string): DiscoveredNet =>
     findNetOfAddress(nets, host, address) ??
-    refuse(`${address} is in no subnet of this host`, 'Correct the address, or name its network with --interface.');
-  const wanted = named.length > 0 ? named : addresses.map(netOf);
-  const chosen = wanted.length > 0 ? [...new Set(wanted)] : nets.slice(0, 1);
+    named[0] ??
+    refuse(
+      `${address} is in no subnet of this host`,
+      'Correct the address, or name its network with --interface. That interface needs no address of its own.',
+    );
+  const wanted = [...(named.some(hasAddress) ? [] : addresses.map(netOf)), ...named, ...also.map(netOfNic)];
+  // The first network has the address at which other hosts join this one.
+  const chosen = [...new Set([wanted.find(hasAddress) ?? nets[0]!, ...wanted])];
   const suggestions = nets
     .filter((net) => !chosen.includes(net))
     .map(

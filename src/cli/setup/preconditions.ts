@@ -10,6 +10,7 @@ import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
+import { isSameAddress, type PlacedAddress } from './init-addresses.js';
 import type { LocalNode } from './local-daemon.js';
 
 /** batond would prefer the configuration in its state directory to a new file (rule F8). */
@@ -23,24 +24,30 @@ export async function assertNoEarlierCluster(self: LocalNode): Promise<void> {
     );
 }
 
+/** Returns the virtual IPs on the node's networks, each with the node's primary interface. */
+export function virtualIpsOn(cluster: Cluster, node: string): PlacedAddress[] {
+  const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
+  return floatingAddresses(cluster).flatMap(({ net, prefix }) =>
+    nets.filter((own) => own.net === net).map(({ primary }) => ({ ...prefix, nic: primary })),
+  );
+}
+
 /** Returns a sentence about a virtual IP that is configured on this host, or null. */
-export async function findLocalUse(virtualIps: readonly string[]): Promise<string | null> {
-  const host = await listHostNics();
-  for (const virtualIp of virtualIps) {
-    const holder = host.find(({ addresses }) => addresses.some(({ address }) => address === virtualIp));
-    if (holder) return `${virtualIp} is already in use on this host's interface ${holder.nic}`;
+export async function findLocalUse(virtualIps: readonly PlacedAddress[]): Promise<string | null> {
+  for (const { nic, addresses } of await listHostNics()) {
+    const used = addresses.find(({ address }) => virtualIps.some((it) => isSameAddress(it, { address, nic })));
+    if (used) return `${used.address} is already in use on this host's interface ${nic}`;
   }
   return null;
 }
 
 /** Returns a sentence about a virtual IP for which another machine answers, or null. */
-export async function findRemoteUse(cluster: Cluster, node: string): Promise<string | null> {
+export async function findRemoteUse(virtualIps: readonly PlacedAddress[]): Promise<string | null> {
   const host = await listHostNics();
-  const { nets } = cluster.nodes.find(({ name }) => name === node)!;
-  const uses = floatingAddresses(cluster).map(async ({ net, prefix: { address } }) => {
-    const nic = host.find((it) => it.nic === nets.find((own) => own.net === net)?.primary);
+  const uses = virtualIps.map(async ({ address, nic: name }) => {
+    const nic = host.find((it) => it.nic === name);
     const mac = nic && (await findAddressOwner(nic, address));
-    return mac ? `${address} is already in use: the machine with the MAC address ${mac} answers on ${nic.nic}` : null;
+    return mac ? `${address} is already in use: the machine with the MAC address ${mac} answers on ${name}` : null;
   });
   return (await Promise.all(uses)).find((use) => use !== null) ?? null;
 }

@@ -9,14 +9,19 @@ import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import type { NodeStatus } from '../../core/status.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { waitUntilClear } from '../cutover/system.js';
 import type { ConfigChangePlan } from '../plan.js';
 import { startDaemon, type LocalNode } from './local-daemon.js';
-import { assertHostIsReady, assertNoEarlierCluster, findLocalUse, findRemoteUse } from './preconditions.js';
+import {
+  assertHostIsReady,
+  assertNoEarlierCluster,
+  findLocalUse,
+  findRemoteUse,
+  virtualIpsOn,
+} from './preconditions.js';
 import { waitForStatus, waitUntilSettled } from './protection.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { replaceFileScript, restoreFileScript } from './remote-files.js';
@@ -75,10 +80,10 @@ async function assertMayJoin(join: ServingJoin, plan: ConfigChangePlan | null, i
   assertNothingIsOverwritten(join);
   if (isNew) {
     await assertNoEarlierCluster(self);
-    const use = await findLocalUse(floatingAddressStrings(cluster));
+    const use = await findLocalUse(virtualIpsOn(cluster, self.name));
     if (use !== null) throw new CommandFailure(`${use}\nRemove it from this host's network configuration, and retry.`);
   }
-  const use = plan === null && !isRunningHere ? await findRemoteUse(cluster, self.name) : null;
+  const use = plan === null && !isRunningHere ? await findRemoteUse(virtualIpsOn(cluster, self.name)) : null;
   if (use !== null)
     throw new CommandFailure(
       `${use}, but "baton status" finds no batond on ${remote.host}\nName a node on which that command works over SSH. To only copy the files, add --no-serve.`,

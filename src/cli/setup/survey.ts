@@ -14,7 +14,12 @@ export interface DiscoveredNet {
    * to other cluster software.
    */
   addresses: IpPrefix[];
+  /** The router, if it can be a ping target. */
   gateway?: string;
+  /** Whether a default route leads through this network. */
+  isUplink?: boolean;
+  isLeased?: boolean;
+  hasVirtualIp?: boolean;
   /** Notes that matter only if this network is used. */
   notes: string[];
 }
@@ -35,7 +40,9 @@ const HOST_ONLY_KINDS = ['tun', 'dummy', 'openvswitch', 'ifb'];
 const NAT_SUBNETS = ['10.0.2.0/24', '192.168.121.0/24'];
 
 /** Returns why the NIC cannot be used in a configuration, or null if it can. */
-export function whyNicIsUnusable({ nic, master, kind, admin, carrier }: HostNic): string | null {
+export function whyNicIsUnusable(hostNic: HostNic): string | null {
+  const { nic, master, kind, admin, carrier } = hostNic;
+  if (!isEthernet(hostNic)) return 'it is not Ethernet, and baton supports neither PPPoE nor tunnels';
   if (master !== undefined) return `it is a port of ${master}`;
   if (GUEST_NIC_NAMES.test(nic) || kind === 'macvlan')
     return 'it appears to belong to a container, a virtual machine or another program';
@@ -43,7 +50,7 @@ export function whyNicIsUnusable({ nic, master, kind, admin, carrier }: HostNic)
   return carrier ? null : 'it has no carrier; to use it, check its cable and switch port';
 }
 
-export const isEthernet = ({ linkType, silent }: HostNic): boolean => linkType === 'ether' && !silent;
+const isEthernet = ({ linkType, silent }: HostNic): boolean => linkType === 'ether' && !silent;
 
 /** Returns the devices whose cables carry the interface's frames. */
 function cablesOf(nic: HostNic | undefined, host: readonly HostNic[]): string[] {
@@ -60,20 +67,22 @@ function cablesOf(nic: HostNic | undefined, host: readonly HostNic[]): string[] 
 
 /**
  * Groups the host's NICs into networks. `pairs` lists the NIC pairs in which the second has received frames from the
- * first. If a NIC has several subnets, one that contains an address in `near` is preferred.
+ * first. If a NIC has several subnets, one that contains an address in `near` is preferred. The NICs in `primaries`
+ * get a network even if they have no address.
  */
 export function surveyHostNetworks(
   host: readonly HostNic[],
   pairs: readonly [string, string][],
   gateways: readonly DefaultGateway[],
   near: readonly string[] = [],
+  primaries: readonly string[] = [],
 ): HostNetworkSurvey {
   const notes = host
     .filter(isEthernet)
     .flatMap((it) => (whyNicIsUnusable(it) ? `${it.nic} was left out because ${whyNicIsUnusable(it)}` : []));
-  const nics = host.filter((it) => isEthernet(it) && whyNicIsUnusable(it) === null);
+  const nics = host.filter((it) => whyNicIsUnusable(it) === null);
   const receives = (a: HostNic, b: HostNic): boolean => pairs.some(([from, to]) => from === b.nic && to === a.nic);
-  const unaddressed = nics.filter((it) => ownAddresses(it, near).length === 0);
+  const unaddressed = nics.filter((it) => ownAddresses(it, near).length === 0 && !primaries.includes(it.nic));
   const used = nics.filter((it) => !unaddressed.includes(it));
   // A standby on the cable of the primary would fail with it.
   const free = unaddressed.filter((it) => {
@@ -97,10 +106,19 @@ export function surveyHostNetworks(
     const gateway = routers.find((router) => isUsableTarget(router, addresses));
     if (routers.length > 0 && gateway === undefined)
       netNotes.push(
-        `the gateway ${routers[0]!} is outside the first subnet of ${primary.nic}, so it was not made a ping target; add a machine in that subnet to the network's targets`,
+        `the gateway ${routers[0]!} is outside the first subnet of ${primary.nic}, so it was not made a ping target`,
       );
     const standby = isLeased ? [] : beside.map(({ nic }) => nic);
-    return { primary: primary.nic, standby, addresses, ...(gateway && { gateway }), notes: netNotes };
+    const isUplink = routers.length > 0;
+    return {
+      primary: primary.nic,
+      standby,
+      addresses,
+      ...(gateway && { gateway }),
+      isUplink,
+      isLeased,
+      notes: netNotes,
+    };
   });
   for (const { nic } of free.filter((it) => !nets.some(({ standby }) => standby.includes(it.nic))))
     notes.push(
@@ -109,17 +127,12 @@ export function surveyHostNetworks(
   return { nets: nets.sort((a, b) => rankOf(a, gateways) - rankOf(b, gateways)), notes };
 }
 
-/** Orders the networks like their default routes. Those without one follow, and NAT interfaces come last. */
+/** Orders the networks like their default routes. Those without one follow, and NAT and unaddressed interfaces come last. */
 function rankOf({ primary, addresses, gateway }: DiscoveredNet, gateways: readonly DefaultGateway[]): number {
+  if (addresses.length === 0) return gateways.length + 2;
   if (addresses.some((it) => NAT_SUBNETS.includes(subnetCidr(it)))) return gateways.length + 1;
   return gateway === undefined ? gateways.length : gateways.findIndex(({ nic }) => nic === primary);
 }
-
-/** Returns the notes on the host and on the survey's networks. */
-export const allNotes = ({ nets, notes }: HostNetworkSurvey): string[] => [
-  ...nets.flatMap((net) => net.notes),
-  ...notes,
-];
 
 export function subnetHolds(prefix: IpPrefix, address: string): boolean {
   return prefix.family === (address.includes(':') ? 6 : 4) && prefixContains(prefix, address);
@@ -129,7 +142,7 @@ export function subnetHolds(prefix: IpPrefix, address: string): boolean {
  * Returns whether the router can be a ping target. Validation rejects a target outside the subnet of the node's
  * address, but a /32 or /128 says nothing about the subnet.
  */
-function isUsableTarget(router: string, addresses: readonly IpPrefix[]): boolean {
+export function isUsableTarget(router: string, addresses: readonly IpPrefix[]): boolean {
   const own = addresses.find(({ family }) => family === (router.includes(':') ? 6 : 4));
   return own === undefined || isHostPrefix(own) || router.startsWith('fe80:') || prefixContains(own, router);
 }
@@ -138,7 +151,7 @@ function isUsableTarget(router: string, addresses: readonly IpPrefix[]): boolean
  * Returns the NIC's permanent addresses, one per family. IPv6 addresses from router advertisements are skipped because
  * they change, and a /32 or /128 is used only if there is no other.
  */
-function ownAddresses({ addresses }: HostNic, near: readonly string[]): IpPrefix[] {
+export function ownAddresses({ addresses }: HostNic, near: readonly string[] = []): IpPrefix[] {
   const lasting = addresses.filter(
     (it) => !it.linkLocal && !it.isEnding && (it.family === 4 || it.validS === undefined),
   );

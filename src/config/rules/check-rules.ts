@@ -1,6 +1,7 @@
 /** Checks the health checks of each package against the rest of the configuration. */
 import type { Cluster, HealthCheck, Package } from '../cluster.js';
 import { loopbackAddresses } from '../model/check-endpoint.js';
+import { mentionInCheck } from '../model/node-mention.js';
 import type { ConfigFinding } from '../problem.js';
 import { formatCommandList, splitCommandLine } from '../values/command-line.js';
 import { redactSecrets, secretsInCommand } from '../../core/configured/secret.js';
@@ -19,6 +20,17 @@ export function checkHealthCheckNodes({ packages }: Cluster): ConfigFinding[] {
       }),
     ),
   );
+}
+
+/** Warns about a check that runs on several nodes, but tests only one of them. */
+export function warnChecksOfOneNode(cluster: Cluster, { name, nodes, checks = [] }: Package): ConfigFinding[] {
+  return checks.flatMap(({ target, nodes: runsOn = nodes }, i): ConfigFinding[] => {
+    const [tested, second] = cluster.nodes.filter((it) => nodes.includes(it.name) && mentionInCheck(it, target));
+    const others = runsOn.filter((node) => node !== tested?.name);
+    if (tested === undefined || second !== undefined || others.length === 0) return [];
+    const text = `the check names ${mentionInCheck(tested, target)}, so it tests ${tested.name} even when it runs on ${others.join(', ')}, and a failed service causes no failover; check 127.0.0.1 instead, or give each node its own check with the key nodes`;
+    return [{ path: ['packages', name, 'checks', i], text }];
+  });
 }
 
 /** Warns about a path that is followed by arguments. A space before a further part of the path is no such sign. */

@@ -2,7 +2,7 @@
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
-import { warnArgumentsInCheckPaths, warnChecksThatPassOnReplicas } from './check-rules.js';
+import { warnArgumentsInCheckPaths, warnChecksOfOneNode, warnChecksThatPassOnReplicas } from './check-rules.js';
 import { findDnsWarnings } from './dns-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
@@ -12,6 +12,7 @@ import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
+import { keepsServingWithoutTarget } from '../../core/configured/target-loss.js';
 import { findNfsWarnings } from './nfs-rules.js';
 import { warnStorageOrder } from './storage-order.js';
 import { findStorageWarnings } from './storage-rules.js';
@@ -89,7 +90,7 @@ function heartbeats(cluster: Cluster): ConfigFinding[] {
             text: `node ${node.name} has no interface on network ${net.name}, so it cannot exchange heartbeats there; add an interface for that network`,
           },
         ];
-      if (mine.addresses.length > 0) return [];
+      if (mine.addresses.length > 0 || !net.routed) return [];
       return [
         {
           path: ['nodes', node.name, net.name],
@@ -98,6 +99,20 @@ function heartbeats(cluster: Cluster): ConfigFinding[] {
       ];
     }),
   );
+}
+
+/** Warns about a package on several networks, of which only one can tell the other nodes that an interface has failed. */
+function warnSingleHeartbeatNet({ nets, packages }: Cluster): ConfigFinding[] {
+  const [carrying, second] = nets.filter(({ heartbeat }) => heartbeat !== undefined);
+  if (carrying === undefined || second !== undefined) return [];
+  for (const { name, nodes, resources } of packages) {
+    const used = resources.flatMap((it) => (it.kind === 'address' ? it.net : []));
+    const other = used.find((net) => net !== carrying.name);
+    if (nodes.length < 2 || other === undefined || !used.includes(carrying.name)) continue;
+    const text = `only network ${carrying.name} carries heartbeats, so package ${name} may not fail over if an interface fails there; set heartbeat: public on network ${other} too`;
+    return [{ path: ['nets', other], atKey: true, text }];
+  }
+  return [];
 }
 
 /**
@@ -157,7 +172,7 @@ function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
       text: 'with quorum: none, both nodes may serve the same virtual IPs if they lose contact (split brain); add an arbiter or a third node to prevent this',
     },
   ];
-  if (cluster.onTargetLoss === 'keep' && cluster.fenceAgents.length === 0 && movesAddressesBeyondLan(cluster))
+  if (keepsServingWithoutTarget(cluster) && movesAddressesBeyondLan(cluster))
     findings.push({
       path: ['onTargetLoss'],
       text: 'with onTargetLoss: keep, a node that is cut off may take provider addresses or routes from its working peer; remove this key',
@@ -219,6 +234,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...checkPackageCount(cluster),
     ...warnUnsupportedSizes(cluster),
     ...heartbeats(cluster),
+    ...warnSingleHeartbeatNet(cluster),
     ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
     ...checkQuorumNone(cluster),
     ...checkReservedNames(cluster),
@@ -233,6 +249,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnStorageOrder(cluster),
     ...findNfsWarnings(cluster),
     ...warnChecksThatPassOnReplicas(cluster),
+    ...cluster.packages.flatMap((pkg) => warnChecksOfOneNode(cluster, pkg)),
     ...warnArgumentsInCheckPaths(cluster),
     ...findDnsWarnings(cluster),
     ...warnUnusableDrains(cluster),

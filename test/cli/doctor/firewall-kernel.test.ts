@@ -9,6 +9,7 @@ import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
 const GATE_ONLY = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
+const HOST_FACTS = new URL('../../../src/cli/doctor/host-facts.ts', import.meta.url);
 const TIMEOUT_MS = 180_000;
 
 const CLUSTER = `cluster: shop
@@ -68,5 +69,14 @@ describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
     ns.run('nft', '-f', file);
     expect(ns.run('nft', 'list', 'table', 'inet', 'filter')).toBe(OWN);
     expect(ns.run('nft', 'list', 'tables')).toBe('table inet filter\n');
+  });
+
+  it('baton doctor reads the sets and maps of interfaces, but not those of addresses', async () => {
+    ns.run('nft', 'add set inet filter inside { type ifname; elements = { eth2, eth3 }; }');
+    ns.run('nft', 'add map inet filter zones { typeof iifname : verdict; elements = { eth4 : accept }; }');
+    ns.run('nft', 'add set inet filter banned { type ipv4_addr; elements = { 192.0.2.1 }; }');
+    const text = await ns.call<string>(HOST_FACTS, 'readFirewall');
+    expect(text).toMatch(/set inside .*"eth2".*"eth3".*\n.*map zones .*"eth4"/);
+    expect(text).not.toContain('192.0.2.1');
   });
 });

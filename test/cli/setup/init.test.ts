@@ -6,12 +6,14 @@ import { draftFirstPackage, isCreatedByInit, isUneditedSinceInit } from '../../.
 import type { DiscoveredNet } from '../../../src/cli/setup/survey.js';
 import { allOrNothing } from '../../../src/cli/setup/undo.js';
 import { CommandFailure } from '../../../src/cli/command.js';
-import { parseCluster } from '../../../src/config/parse.js';
+import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
 import type { NodeStatus, PackageStatus } from '../../../src/core/status.js';
 
 test.each([
   ['dns:example.lan', { dns: 'example.lan' }],
   ['tcp: 80', { tcp: '80' }],
+  ['tcp://127.0.0.1:80/', { tcp: '127.0.0.1:80' }],
+  ['file:///run/up', { file: '/run/up' }],
   ['https://localhost/up', { http: 'https://localhost/up' }],
   ['http:http://127.0.0.1/up', { http: 'http://127.0.0.1/up' }],
   ['http:/up', { http: 'http://127.0.0.1/up' }],
@@ -25,6 +27,11 @@ test.each([
 
 test.each([
   ['sleep 0', "write: --check 'command:sleep 0'"],
+  ['nginx', 'write: --check process:nginx'],
+  ['/usr/sbin/nginx', 'write: --check process:nginx'],
+  ['localhost:80', 'write: --check tcp:80'],
+  ['dns:53', '--check dns:example.lan'],
+  ['dns://localhost', '--check dns:example.lan'],
   ['dsn:example.lan', 'expected dns:NAME'],
   ['command:no-such-program -q', 'no-such-program was not found'],
 ])('--check %s is refused', (text, message) => {
@@ -65,6 +72,22 @@ test('the file stays recognizable through later joins, and a joining virtual mac
   expect(WITH_TIE_BREAKER).not.toContain('may both answer');
 });
 
+test.each([
+  ["http: 'http://10.77.0.1/'", true],
+  ["tcp: 'Beta.example.com:80'", true],
+  ['dns: example.lan, server: 10.77.0.2', true],
+  ['command: pg_isready -h alpha', true],
+  ["tcp: '10.77.0.1:80', nodes: [beta]", true],
+  ["tcp: '10.77.0.1:80', nodes: [alpha]", false],
+  ["tcp: '10.77.0.11:80'", false],
+  ['dns: alpha', false],
+  ['command: dig @127.0.0.1 -x 10.77.0.1', false],
+  ['command: fping 10.77.0.1 10.77.0.2', false],
+])('whether the check { %s } gets a warning for testing another node is %s', (check, isWarned) => {
+  const { warnings } = parseClusterFile(PAIR.replace(/tcp: \S+/, check), 'cluster.yaml');
+  expect(warnings.some(({ at }) => at.startsWith('packages.vip.checks'))).toBe(isWarned);
+});
+
 const FAILS_ON_BETA = { checks: { beta: { passes: false, fails: 'tcp 80' } } };
 const NO_STANDBY = { ready: { ok: false, blockers: [], why: ['beta is offline'] } };
 
@@ -77,6 +100,14 @@ test.each<[string, string, Partial<PackageStatus>, string[], string[], string]>(
     FAILS_ON_BETA,
     ['A failed server'],
     ['The service on beta', 'Split brain'],
+    '--tie-breaker',
+  ],
+  [
+    'a check of beta',
+    PAIR.replace(/tcp: \S+/, "tcp: 'beta:80'"),
+    {},
+    ['A failed server'],
+    ['A failed service', 'Split brain'],
     '--tie-breaker',
   ],
   ['an offline standby', PAIR, NO_STANDBY, [], ['A failure of alpha', 'Split brain'], '--tie-breaker'],

@@ -1,6 +1,7 @@
 /** Translates the virtual IPs of an instance into address resources. */
 import type { IpPrefix } from '../../../config/cluster.js';
 import { parsePrefix, prefixContains } from '../../../config/values/address.js';
+import { isLinkLocal } from '../../../core/health/targets/target-frames.js';
 import type { NodeFile } from './node-file.js';
 import { KeepalivedError, type KeepalivedStatement } from './statement.js';
 
@@ -41,7 +42,7 @@ export function translateAddresses(file: NodeFile, instance: KeepalivedStatement
     const net = networkOf(file, entry, dev, prefix);
     const hasMac = take('use_vmac') !== undefined || (dev === nic ? vmac !== undefined : hasMacEverywhere);
     const label = prefix.family === 4 && !hasMac ? take('label') : undefined;
-    if (options.get('scope') === 'global') take('scope');
+    if (options.get('scope') === (isLinkLocal(prefix.address) ? 'link' : 'global')) take('scope');
     for (const [name, value] of options)
       file.note(entry, `the address option ${`${name} ${value}`.trim()} was not imported, because ${whyNot(name)}`);
     return {

@@ -1,31 +1,19 @@
 /** Finds the nodes' own addresses in a package. A node whose check tests another node cannot take over when that node fails. */
 import type { ClusterNode } from '../../../config/cluster.js';
+import { ADDRESS_IN_TEXT, mentionOf } from '../../../config/model/node-mention.js';
 import { parseAddress } from '../../../config/values/address.js';
 import type { ImportHost } from './host.js';
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
 
-const ADDRESS = /(?<![\d.])\d+(?:\.\d+){3}(?!\.?\w)|(?<![\w:])[\da-f]*:[\da-f]*:[\da-f:]*(?![\w.])/gi;
-
 /** Replaces each address of `from` with the one that `to` has on the same network, if there is one. */
 export function withAddressesOf(to: ClusterNode, from: ClusterNode, word: string): string {
-  return word.replace(ADDRESS, (text) => {
+  return word.replace(ADDRESS_IN_TEXT, (text) => {
     const found = parseAddress(text);
     const net = from.nets.find(({ addresses }) => addresses.some(({ address }) => address === found?.address))?.net;
     const theirs = to.nets.find((it) => it.net === net)?.addresses ?? [];
     return theirs.find(({ family }) => family === found?.family)?.address ?? text;
   });
-}
-
-/** Returns an address or the host name of the node that occurs in the text. */
-function mentionOf({ name, nets }: ClusterNode, text: string): string | undefined {
-  const own = nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
-  const address = text.match(ADDRESS)?.find((it) => own.includes(parseAddress(it)?.address ?? ''));
-  // A name counts only where a host is expected, because a node may be named like its service.
-  const asHost = new RegExp(
-    `(?://|@|/dev/tcp/|(?:-h|-H|--host)[ =]?|\\b(?:ping|nc|ncat)(?: -\\w+(?: \\d+)?)* )${name}(?![\\w-])`,
-  );
-  return address ?? (asHost.test(text) ? name : undefined);
 }
 
 /** Returns the places in a check's command and scripts that name the node `other`, but not the node `own`. */

@@ -106,7 +106,7 @@ function translatePackage(file: NodeFile, head: KeepalivedStatement, members: Ke
     peers: members.map((it) => readPeers(file, it))[0]!,
     masterDownTimes: members.map((it, i) => readMasterDownTime(file, it, isIpv6[i]!)),
     addresses,
-    routing: members.flatMap((it) => translateRouting(file, it)),
+    routing: members.flatMap((it) => translateRouting(file, it, addresses)),
     checks: translateChecks(file, head, members, new Set(addresses.map(({ net }) => net))),
     hooks: [...new Set([...members, head])].flatMap((it) => translateNotifyScripts(file, it)),
   };

@@ -1,7 +1,9 @@
 /** Translates `virtual_routes` and `virtual_rules` into the arguments of ip(8) that `route` and `rule` resources take. */
 import { findRouteDestination } from '../../../config/host-commands.js';
-import { parseAddress, prefixContains } from '../../../config/values/address.js';
-import { underlyingNic } from './addresses.js';
+import { parseAddress, parsePrefix } from '../../../config/values/address.js';
+import { isLinkLocal } from '../../../core/health/targets/target-frames.js';
+import { subnetHolds } from '../survey.js';
+import { underlyingNic, type ImportedAddress } from './addresses.js';
 import type { NodeFile } from './node-file.js';
 import type { KeepalivedStatement } from './statement.js';
 
@@ -43,10 +45,14 @@ const RULE: Grammar = {
 /** An option and its value, if it has one. */
 type Option = [name: string, ...value: string[]];
 
-export function translateRouting(file: NodeFile, instance: KeepalivedStatement): ImportedRouting[] {
+export function translateRouting(
+  file: NodeFile,
+  instance: KeepalivedStatement,
+  addresses: readonly ImportedAddress[],
+): ImportedRouting[] {
   const routes = file.entries(instance, 'virtual_routes').flatMap((entry) => {
     const options = parseOptions(file, entry, ROUTE);
-    const route = options && textOf(file, entry, routeOptions(file, instance, entry, options));
+    const route = options && textOf(file, entry, routeOptions(file, instance, entry, options, addresses));
     if (route && findRouteDestination(route.split(' ')) === undefined) file.skip(entry, 'it has no destination');
     else if (route) {
       noteRouteOrder(file, entry);
@@ -127,13 +133,14 @@ function routeOptions(
   instance: KeepalivedStatement,
   entry: KeepalivedStatement,
   all: Option[],
+  addresses: readonly ImportedAddress[],
 ): Option[] {
   const valueOf = (name: string): string | undefined => all.find(([it]) => it === name)?.at(-1);
   const needsDev = all.some(([name]) => name === 'onlink' || name === 'nexthop');
   const options = all.flatMap((option): Option[] => {
     if (option[0] !== 'dev') return [option];
     const dev = underlyingNic(file, instance, option[1])!;
-    return keepsDev(file, entry, dev, needsDev ? undefined : valueOf('via')) ? [['dev', dev]] : [];
+    return keepsDev(file, entry, dev, needsDev ? undefined : valueOf('via'), addresses) ? [['dev', dev]] : [];
   });
   if (valueOf('or') === undefined) return options;
   const isGateway = ([name]: Option): boolean => name === 'via' || name === 'or';
@@ -145,13 +152,21 @@ function routeOptions(
 }
 
 /** `dev` is removed only if the interface can differ, and the gateway's subnet selects the same network. */
-function keepsDev(file: NodeFile, entry: KeepalivedStatement, dev: string, via: string | undefined): boolean {
+function keepsDev(
+  file: NodeFile,
+  entry: KeepalivedStatement,
+  dev: string,
+  via: string | undefined,
+  addresses: readonly ImportedAddress[],
+): boolean {
   const own = file.netOf(dev);
   const onNetwork = file.context.cluster.nodes.flatMap(({ nets }) => nets.filter(({ net }) => net === own?.net));
   if (own === undefined || onNetwork.every(({ primary, standby }) => primary === dev && standby.length === 0))
     return true;
-  const gateway = parseAddress(via ?? '');
-  const isImplied = own.addresses.some((it) => it.family === gateway?.family && prefixContains(it, gateway.address));
+  const gateway = parseAddress(via ?? '')?.address;
+  const virtual = addresses.filter(({ net }) => net === own.net).map(({ address }) => parsePrefix(address, true)!);
+  const subnets = [...own.addresses, ...virtual].filter(({ address }) => !isLinkLocal(address));
+  const isImplied = gateway !== undefined && subnets.some((it) => subnetHolds(it, gateway));
   file.note(
     entry,
     isImplied

@@ -5,7 +5,7 @@
  * A node that is cut off then keeps leading, under a term that may win the reunion. Each node therefore reports how
  * isolated it has been, and the less isolated one moves to a higher term, as it does for a newcomer.
  */
-import type { Cluster } from '../../../config/cluster.js';
+import { keepsServingWithoutTarget } from '../../configured/target-loss.js';
 import {
   hasClientFrameAfterPeer,
   isAliveWithoutHeartbeats,
@@ -22,11 +22,6 @@ import { NEVER, otherNodeNames, type MembershipContextWithoutActions } from '../
 const TARGET_STEADY_MS: Ms = 2000;
 /** The time, in node timeouts, by which address resolution can make a peer's heartbeats follow its poll frames. */
 export const HEARTBEAT_LAG_TIMEOUTS = 1.5;
-
-/** With fence agents the setting is ignored, because a node that is cut off would fence its working peer. */
-export function keepsServingWithoutTarget(cluster: Cluster): boolean {
-  return cluster.onTargetLoss === 'keep' && cluster.fenceAgents.length === 0;
-}
 
 /** Updates this node's degree of isolation, which its heartbeats report. */
 export function updateIsolation({ env, state, now }: MembershipContextWithoutActions, health: HealthState): void {

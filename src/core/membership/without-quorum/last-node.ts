@@ -18,7 +18,8 @@ import type { Ms } from '../../input.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { ISOLATION } from '../../wire/health-flags.js';
-import { HEARTBEAT_LAG_TIMEOUTS, keepsServingWithoutTarget } from './isolation.js';
+import { keepsServingWithoutTarget } from '../../configured/target-loss.js';
+import { HEARTBEAT_LAG_TIMEOUTS } from './isolation.js';
 import { isServingBesideRival } from './newcomer.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions, type MembershipPeer } from '../state.js';
 
