@@ -88,6 +88,7 @@ const TO_TEST = {
   '/usr/lib/python3/dist-packages/etcd': 'python3-etcd',
   '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
   sshd: 'openssh-server',
+  sudo: 'sudo',
   ifup: 'ifupdown',
   'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',
   '/usr/aarch64-linux-gnu/include': 'libc6-dev-arm64-cross',

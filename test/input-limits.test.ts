@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { parseMetadata } from '../drivers/agent/metadata.js';
 import { readDurableState } from '../drivers/linux/storage/state-store.js';
-import { createRemoteShell } from '../src/cli/remote-shell.js';
+import { RemoteShell } from '../src/cli/remote-shell.js';
 import { parseKeepalivedFile } from '../src/cli/setup/keepalived/syntax.js';
 import { parseClusterFile, readClusterFile } from '../src/config/parse.js';
 import { MIB, readRegularFile, readRegularFileSync } from '../src/config/reading/bounded-file.js';
@@ -123,8 +123,8 @@ test('agent metadata with deep nesting or a huge tag is invalid', () => {
   expect(parseMetadata(`<a ${' '.repeat(MIB)}/>`)).toBeNull();
 });
 
-test('endless output from ssh is refused', () => {
-  expect(() => createRemoteShell('alpha', { ssh: 'yes', sudo: false, withoutSsh: '' })('true')).toThrow(
+test('endless output from ssh is refused', async () => {
+  await expect(new RemoteShell('alpha', { ssh: 'yes', sudo: false, withoutSsh: '' }).run('true')).rejects.toThrow(
     'limit of 2 MiB',
   );
 });

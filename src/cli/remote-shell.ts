@@ -1,21 +1,23 @@
 /**
- * Runs shell scripts on another host over SSH, either as root or through sudo. ssh prompts for its own passwords on the
- * terminal.
+ * Runs shell scripts on another host, either as root or through sudo. All scripts share one SSH connection, because
+ * each login may ask for a password, and firewalls limit their rate. ssh prompts for its own passwords on the terminal.
  */
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { runToolSync } from '../../drivers/host-tool.js';
 import { shellQuote } from '../config/shell-quote.js';
 import { CommandFailure } from './command.js';
-import { runToolSync } from '../../drivers/host-tool.js';
+import { waitUntilClear } from './cutover/system.js';
 
-/** The exit code of ssh when ssh itself fails. Any other exit code comes from the script. */
-const SSH_FAILED = 255;
 const OUTPUT_MAX_BYTES = 2 << 20;
 const UNATTENDED_LIMITS = { timeoutMs: 30_000, killSignal: 'SIGKILL' } as const;
 /** On a terminal, ssh may be waiting for a password, and must be able to turn the echo back on. */
 const INTERACTIVE_LIMITS = { timeoutMs: 120_000, killSignal: 'SIGTERM' } as const;
 const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; trap 'exit 1' TERM; stty -echo; printf %s "$0" >&2; IFS= read -r word; printf '%s\\n' "$word"`;
-
-/** Runs a script on the remote host and returns its standard output. Throws `CommandFailure` if the script or ssh fails. */
-export type RemoteShell = (script: string, input?: string) => Buffer;
+/** Follows each command's output on both streams, with its exit code. */
+const MARK = randomUUID();
+const END = `end="${MARK} $?"; echo "$end"; echo "$end" >&2`;
+const END_PATTERN = new RegExp(`${MARK} (\\d+)\\n`);
 
 interface RemoteShellOptions {
   /** The SSH command, including its options. */
@@ -25,56 +27,106 @@ interface RemoteShellOptions {
   withoutSsh: string;
 }
 
-/** Returns a function that runs scripts on `host`. */
-export function createRemoteShell(host: string, options: RemoteShellOptions): RemoteShell {
-  const run: RemoteShell = (script, input = '') => runOverSsh(options, host, script, input);
-  if (!options.sudo) return run;
-  let passwordLine: string | null = null;
-  const withPassword: RemoteShell = (script, input = '') =>
-    // With `-k`, sudo always reads the password, so the password line never reaches the script's input.
-    run(`sudo -k -S -p '' sh -c ${shellQuote(script)}`, `${passwordLine}${input}`);
-  return (script, input) => {
-    if (passwordLine !== null) return withPassword(script, input);
-    try {
-      return run(`LC_ALL=C sudo -n sh -c ${shellQuote(script)}`, input);
-    } catch (error) {
-      if (!(error as Error).message.includes('a password is required') || !process.stdin.isTTY) throw error;
-      const prompt = `password for sudo on ${host}: `;
-      const { failure, stdout } = runToolSync('sh', ['-c', READ_PASSWORD_SCRIPT, prompt], {
-        ...INTERACTIVE_LIMITS,
-        stdio: ['inherit', 'pipe', 'inherit'],
+export class RemoteShell {
+  #ssh: ChildProcessWithoutNullStreams | null = null;
+  /** Each character is one byte. */
+  #output = { stdout: '', stderr: '' };
+  #passwordLine: string | undefined;
+  readonly #limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
+
+  constructor(
+    readonly host: string,
+    readonly options: RemoteShellOptions,
+  ) {}
+
+  /** Returns the script's standard output. Throws `CommandFailure` if the script or ssh fails. */
+  async run(script: string, input = ''): Promise<Buffer> {
+    // Ctrl-C also ends ssh, and the command then needs another connection to undo its steps.
+    if (this.#ssh === null) await this.#connect();
+    const code = await this.#send(`printf %s ${shellQuote(input)} | sh -c ${shellQuote(script)}; ${END}`);
+    if (code !== 0) throw this.#failure();
+    return this.#read('stdout');
+  }
+
+  close(): void {
+    this.#ssh?.kill(this.#limits.killSignal);
+    for (const pipe of this.#ssh?.stdio ?? []) pipe?.destroy();
+    this.#ssh = null;
+  }
+
+  async #connect(): Promise<void> {
+    const [program, ...options] = this.options.ssh.trim().split(/\s+/);
+    const ssh = (this.#ssh = spawn(program || 'ssh', [...options, this.host, 'sh']));
+    for (const name of ['stdout', 'stderr'] as const)
+      ssh[name].on('data', (bytes: Buffer) => {
+        if (this.#output[name].length <= OUTPUT_MAX_BYTES) this.#output[name] += bytes.toString('latin1');
       });
-      if (failure !== null) throw new CommandFailure(`the password prompt ${failure}`);
-      passwordLine = stdout;
-      return withPassword(script, input);
-    }
-  };
-}
-
-function runOverSsh({ ssh, withoutSsh }: RemoteShellOptions, host: string, script: string, input: string): Buffer {
-  const [program = '', ...options] = ssh.trim().split(/\s+/);
-  const limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
-  const { code, failure, bytes, stderr } = runToolSync(program, [...options, host, script], {
-    input,
-    outputMaxBytes: OUTPUT_MAX_BYTES,
-    ...limits,
-  });
-  if (code === 'ENOBUFS') throw new CommandFailure(`${host}: the answer is larger than the limit of 2 MiB`);
-  if (code === 0) return bytes;
-  if (code === 'ETIMEDOUT')
-    throw new CommandFailure(
-      `${host}: ${program} did not finish within ${limits.timeoutMs / 1000} s\nCheck that you can log in to that host, then retry.`,
+    ssh.stdin.on('error', () => undefined);
+    ssh.on(
+      'error',
+      ({ code }: NodeJS.ErrnoException) => (this.#output.stderr = `${program} cannot be started (${code})`),
     );
-  const why = typeof code === 'number' ? errorTextFromStderr(stderr) : `${program} ${failure}`;
-  if (typeof code === 'number' && code !== SSH_FAILED) throw new CommandFailure(`${host}: ${why}`);
-  const asUser =
-    why.includes('Permission denied') && !host.includes('@')
-      ? `If root cannot log in there, repeat the command with USER@${host} as the host, and add --sudo.\n`
-      : '';
-  throw new CommandFailure(`${host}: ${why}\n${asUser}${withoutSsh}`);
+    ssh.on('close', () => this.#ssh === ssh && this.close());
+    // This discards whatever a login script prints.
+    await this.#send(END);
+    if (this.options.sudo) await this.#becomeRoot();
+  }
+
+  /** Only exit codes count, because sudo's messages differ between its implementations and languages. */
+  async #becomeRoot(): Promise<void> {
+    const rootShell = `sh -c ${shellQuote(`export SSH_CONNECTION="$0"; ${END}; exec sh`)} "$SSH_CONNECTION"`;
+    const code = await this.#send(`sudo -k -n sh -c : </dev/null; ${END}`);
+    if (code === 0) return void (await this.#send(`exec sudo -n ${rootShell}`));
+    if (code !== 1) throw this.#failure();
+    if (!process.stdin.isTTY) throw this.#failure('If sudo needs a password, run this command in a terminal.');
+    const password = `printf %s ${shellQuote((this.#passwordLine ??= askForPassword(this.host)))}`;
+    // With `-k`, sudo always reads the password, which therefore never reaches the shell. It is tested first, because
+    // sudo would wait for another attempt.
+    const sudo = "sudo -k -S -p ''";
+    if ((await this.#send(`${password} | ${sudo} sh -c :; ${END}`)) !== 0) throw this.#failure();
+    await this.#send(`{ ${password}; cat; } | ${sudo} ${rootShell}; exit`);
+  }
+
+  /** Sends a command that prints the end marks, and returns its exit code. */
+  async #send(command: string): Promise<number> {
+    const { host } = this;
+    const { timeoutMs } = this.#limits;
+    this.#output = { stdout: '', stderr: '' };
+    this.#ssh?.stdin.write(`${command}\n`);
+    const obstacle = (): string | null => {
+      const texts = Object.values(this.#output);
+      if (texts.some(({ length }) => length > OUTPUT_MAX_BYTES))
+        throw new CommandFailure(`${host}: the answer is larger than the limit of 2 MiB`);
+      if (texts.every((text) => END_PATTERN.test(text))) return null;
+      if (this.#ssh !== null)
+        return `${host}: ssh did not finish within ${timeoutMs / 1000} s\nCheck that you can log in to that host, then retry.`;
+      const asUser = `If root cannot log in there, repeat the command with USER@${host} as the host, and add --sudo.`;
+      const isRootRefused = this.#output.stderr.includes('Permission denied') && !host.includes('@');
+      throw this.#failure(...(isRootRefused ? [asUser] : []), this.options.withoutSsh);
+    };
+    await waitUntilClear(obstacle, { withinMs: timeoutMs }).catch((error: unknown) => {
+      this.close();
+      throw error;
+    });
+    return Number(END_PATTERN.exec(this.#output.stdout)![1]);
+  }
+
+  #read(name: 'stdout' | 'stderr'): Buffer {
+    return Buffer.from(this.#output[name].split(MARK)[0]!, 'latin1');
+  }
+
+  #failure(...advice: string[]): CommandFailure {
+    const lines = new Set(this.#read('stderr').toString().split(/\r?\n/));
+    const why = [...lines].filter((line) => line !== '' && !line.startsWith('Warning: Permanently added')).join('\n');
+    return new CommandFailure([`${this.host}: ${why || 'the command ended without a message'}`, ...advice].join('\n'));
+  }
 }
 
-function errorTextFromStderr(stderrText: string): string {
-  const lines = stderrText.split(/\r?\n/).filter((line) => !line.startsWith('Warning: Permanently added'));
-  return [...new Set(lines)].join('\n').trim();
+function askForPassword(host: string): string {
+  const { failure, stdout } = runToolSync('sh', ['-c', READ_PASSWORD_SCRIPT, `password for sudo on ${host}: `], {
+    ...INTERACTIVE_LIMITS,
+    stdio: ['inherit', 'pipe', 'inherit'],
+  });
+  if (failure !== null) throw new CommandFailure(`the password prompt ${failure}`);
+  return stdout;
 }

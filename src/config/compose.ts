@@ -10,6 +10,7 @@ import type {
   Cluster,
   ClusterNode,
   FenceAgent,
+  IpPrefix,
   Net,
   Package,
   Quorum,
@@ -24,6 +25,7 @@ import { buildProgramFromConfig, isStorageResource, withProgramCrashDetection } 
 import { buildProviderAddressFromConfig } from './schema/provider-schema.js';
 import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
 import { withDefaultTimingSettings, TIMING_PROFILES } from './timing.js';
+import { prefixContains } from './values/address.js';
 
 type NetOfFile = ParsedClusterConfig['nets'][string];
 type PackageOfFile = ParsedClusterConfig['packages'][string];
@@ -99,13 +101,30 @@ function composeQuorum(quorum: Exclude<ParsedClusterConfig['quorum'], undefined 
   return omitUndefined({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
 }
 
+/**
+ * Returns the only network whose subnets contain the address, or else the only one that is not dedicated to heartbeats.
+ * Otherwise it returns an empty name, which the consistency rules report.
+ */
+function onlyFittingNet({ nets, nodes }: ParsedClusterConfig, { family, address }: IpPrefix): string {
+  const names = Object.keys(nets);
+  const inSubnet = Object.entries(nodes)
+    .flatMap(([name, node]) => composeNode(name, node, names).nets)
+    .filter(({ addresses }) => addresses.some((own) => own.family === family && prefixContains(own, address)));
+  const fitting = names.filter((name) =>
+    inSubnet.length > 0 ? inSubnet.some(({ net }) => net === name) : nets[name]!.heartbeat !== 'private',
+  );
+  return fitting.length === 1 ? fitting[0]! : '';
+}
+
 function composeResource(
+  file: ParsedClusterConfig,
   resource: ResourceOfFile,
   before: readonly PackageResource[],
   forceHalt: boolean,
 ): PackageResource {
-  const { address, net, mac, source, name, label } = resource;
-  if (address && net !== undefined) {
+  const { address, mac, source, name, label } = resource;
+  if (address) {
+    const net = resource.net ?? onlyFittingNet(file, address);
     return omitUndefined({ kind: 'address' as const, address, net, mac, source: source ?? false, name, label });
   }
   return buildProgramFromConfig(
@@ -115,7 +134,7 @@ function composeResource(
   );
 }
 
-function composePackage(name: string, pack: PackageOfFile): Package {
+function composePackage(file: ParsedClusterConfig, name: string, pack: PackageOfFile): Package {
   const {
     failbackDelay,
     nodePriorities,
@@ -141,7 +160,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     ...rest
   } = pack;
   const resources: PackageResource[] = [];
-  for (const resource of written) resources.push(composeResource(resource, resources, forceHalt));
+  for (const resource of written) resources.push(composeResource(file, resource, resources, forceHalt));
   const exclusive = configuredExclusive ?? (resources.some(isStorageResource) || undefined);
   return {
     name,
@@ -192,7 +211,7 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
     onTargetLoss: file.onTargetLoss === 'keep' ? file.onTargetLoss : undefined,
     fence: file.fence,
     fenceAgents: file.fenceAgents.map((agent) => composeFenceAgent(agent, nodes)),
-    packages: Object.entries(file.packages).map(([name, pack]) => composePackage(name, pack)),
+    packages: Object.entries(file.packages).map(([name, pack]) => composePackage(file, name, pack)),
     watchdog: file.watchdog && { device: file.watchdog.device, timeoutMs: file.watchdog.timeout },
     port: file.port,
     log: omitUndefined({ ...file.log, format: file.log.format === 'text' ? file.log.format : undefined }),

@@ -1,21 +1,23 @@
-import { Args, Flags } from '@oclif/core';
+import { Args, Flags, type Interfaces } from '@oclif/core';
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { ownAddresses } from '../../config/draft.js';
-import { addNodeToConfig, addNodeToPackages, type ConfigDraft } from '../setup/draft.js';
+import { addNodeToConfig, addNodeToPackages, replaceNodeNics, type ConfigDraft } from '../setup/draft.js';
 import { isCreatedByInit } from '../setup/init-draft.js';
-import { localNodeOf } from '../setup/local-daemon.js';
+import { localNodeOf, type LocalNode } from '../setup/local-daemon.js';
 import { chooseNetworks } from '../setup/network-choice.js';
 import { matchUnaddressedNets } from '../setup/unaddressed-nets.js';
 import { routeOfResource } from '../../config/host-commands.js';
+import { adviseOnSpareLinks } from '../setup/spare-links.js';
+import { readStatus } from '../cutover/context.js';
+import { listHostNics, parseHostNics } from '../../host/host.js';
 import { findPauseCause } from '../../host/pause-cause.js';
 import { readFileScript, replaceFileScript } from '../setup/remote-files.js';
 import { joinAndServe } from '../setup/serving-join.js';
 import { joinRunningCluster } from '../setup/node-join.js';
-import { joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
+import { CREDENTIALS_BY_HAND, joinAsTieBreaker, type TieBreakerJoinResult } from '../setup/tie-breaker-join.js';
 import { DEFAULT_CREDENTIALS_PATH } from '../../config/tie-breaker-credentials.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { EXIT, CommandFailure } from '../command.js';
@@ -26,10 +28,12 @@ import {
   replaceFileWithBackup,
   type SetupResult,
 } from '../generate-config-command.js';
-import { createRemoteShell } from '../remote-shell.js';
+import { RemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { isKeepalivedRunning, startClusterAdvice } from '../setup/start-advice.js';
 import { retireTieBreaker } from '../setup/tie-breaker-retirement.js';
+
+type JoinFlags = Interfaces.InferredFlags<typeof Join.flags & typeof Join.baseFlags>;
 
 const COPY_BY_HAND =
   'Without SSH, copy the configuration file and the key manually, and add this host to the file as "baton discover" prints it.';
@@ -37,7 +41,7 @@ const COPY_BY_HAND =
 export default class Join extends GenerateConfigCommand {
   static override summary = 'Add this host to an existing cluster, as a node or as its tie-breaker';
   static override description = [
-    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
+    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. A server that replaces a node needs its name and addresses, but may have other interfaces. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
     'In a cluster that "baton init" created, or with --serve, the command also adds this host to the packages that list all other nodes, checks the host, and starts batond. It then overwrites no file on this host, and undoes its steps if one fails. Packages with programs other than routes are included only with --serve.',
     'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, adds it to the configuration file on the node and, if the cluster is running, applies that file without interrupting clients. Run the command again during a key rotation.',
   ].join('\n\n');
@@ -92,30 +96,40 @@ export default class Join extends GenerateConfigCommand {
     const { host } = args;
     if (host.startsWith('-') && !(host === '-' && flags['tie-breaker']))
       throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
-    if (flags['tie-breaker'])
-      return joinAsTieBreaker({ ...flags, host, stateDir: flags['state-dir'], dryRun: flags['dry-run'] }, (line) =>
-        this.log(line),
-      );
-    const path = resolve(flags.config);
-    const remote = createRemoteShell(host, { ...flags, withoutSsh: COPY_BY_HAND });
-    const remoteFile = remote(readFileScript(path, 'baton init ADDRESS'));
+    const withoutSsh = flags['tie-breaker'] ? CREDENTIALS_BY_HAND : COPY_BY_HAND;
+    const shell = new RemoteShell(host, { ...flags, withoutSsh });
+    const options = { ...flags, host, shell, stateDir: flags['state-dir'], dryRun: flags['dry-run'] };
+    const joining = flags['tie-breaker']
+      ? joinAsTieBreaker(options, (line) => this.log(line))
+      : this.joinAsNode(shell, flags);
+    return joining.finally(() => shell.close());
+  }
+
+  private async joinAsNode(shell: RemoteShell, flags: JoinFlags): Promise<SetupResult> {
+    const { host } = shell;
+    const self = localNodeOf(flags);
+    const path = self.config;
+    const remoteFile = await shell.run(readFileScript(path, 'baton init ADDRESS'));
     const text = decodeTextFile(remoteFile);
     const cluster = parseCluster(text, `${host}:${path}`);
     const isNew = !cluster.nodes.some(({ name }) => name === flags.node);
     const serves = flags.serve ?? isCreatedByInit(text);
-    const draft = isNew ? await this.draftWithNode(text, cluster, flags.node, flags.interface) : { text, notes: [] };
+    const isReplacement = !isNew && (await hasOtherNics(cluster, self));
+    const isEdited = isNew || isReplacement;
+    const draft = isEdited ? await this.draftWithNode(text, cluster, flags.node, flags.interface) : { text, notes: [] };
     const added = serves && (isNew || flags.serve) ? packagesToJoin(cluster, flags.node, flags.serve === true) : [];
     // The timing is the same on all nodes, and only a file from "baton init" leaves its choice to baton.
     const pauseCause = isNew && isCreatedByInit(text) ? findPauseCause() : null;
     if (added.length > 0) draft.text = addNodeToPackages(draft.text, added, flags.node, pauseCause);
     if (isNew && cluster.packages.length > added.length)
       draft.notes.push(`to let a package run on ${flags.node}, add ${flags.node} to the package's nodes list`);
-    if (flags['dry-run']) return this.writeOrPrint(draft, null);
     this.assertValid(draft);
-    const key = remote(readFileScript(cluster.key, 'baton keygen')).toString();
-    const node = { host, shell: remote, config: path };
-    const self = localNodeOf(flags);
     const joined = parseCluster(draft.text, path);
+    if (isEdited) assertRoutesFit(cluster, joined, self.name);
+    if (isEdited) draft.notes.push(...(await findSpareLinks(joined, shell)));
+    if (flags['dry-run']) return this.writeOrPrint(draft, null);
+    const key = (await shell.run(readFileScript(cluster.key, 'baton keygen'))).toString();
+    const node = { host, shell, config: path };
     const starts = !flags['no-start'];
     const log = (line: string): void => this.log(line);
     if (serves) {
@@ -135,11 +149,11 @@ export default class Join extends GenerateConfigCommand {
       return { ...draft, written: path, protection: await this.reportProtection(joined, self) };
     }
     installKey(cluster.key, key);
-    if (isNew) remote(replaceFileScript(path, remoteFile), draft.text);
+    if (isEdited) await shell.run(replaceFileScript(path, remoteFile), draft.text);
     const done = this.writeOrPrint(draft, path);
-    if (isNew) this.log(`Also updated the file on ${host}.`);
+    if (isEdited) this.log(`Also updated the file on ${host}.`);
     this.log(`The cluster key of ${host} is now in ${cluster.key}.`);
-    if (await joinRunningCluster(node, { ...self, cluster: joined, starts }, log)) {
+    if (await joinRunningCluster(node, { ...self, cluster: joined, starts, isReplacement }, log)) {
       await retireTieBreaker(node, joined, self, log);
       return done;
     }
@@ -169,12 +183,45 @@ export default class Join extends GenerateConfigCommand {
     const { found, host } = await this.surveyHost(peers, [...interfaces, ...also]);
     const isRestricted = interfaces.some((name) => !known.has(name));
     const survey = isRestricted ? chooseNetworks(found, host, { interfaces, addresses: [], also }) : found;
+    const listed = cluster.nodes.find(({ name }) => name === node);
+    if (listed !== undefined) return replaceNodeNics(text, listed, survey, known);
     const draft = addNodeToConfig(text, cluster, node, survey, known);
     if (draft !== null) return draft;
     throw new CommandFailure(
       `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
     );
   }
+}
+
+/** Returns whether this host has the addresses of its node, but not on the configured interfaces. */
+async function hasOtherNics(cluster: Cluster, self: LocalNode): Promise<boolean> {
+  const host = await listHostNics();
+  const holderOf = (wanted: string): string | undefined =>
+    host.find(({ addresses }) => addresses.some(({ address }) => address === wanted))?.nic;
+  if (!ownAddresses(cluster, self.name).every(holderOf) || (await readStatus(self)) !== null) return false;
+  const { nets } = cluster.nodes.find(({ name }) => name === self.name)!;
+  return nets.some(({ primary, standby, addresses }) => {
+    const present = host.map(({ nic }) => nic).filter((nic) => nic === primary || standby.includes(nic));
+    return present.length <= standby.length || addresses.some(({ address }) => !present.includes(holderOf(address)!));
+  });
+}
+
+/** A package's route is the same on all nodes, so one that names an interface needs that name everywhere. */
+function assertRoutesFit(before: Cluster, { nodes, packages }: Cluster, node: string): void {
+  const resources = packages.filter((pkg) => pkg.nodes.includes(node)).flatMap((pkg) => pkg.resources);
+  for (const route of resources.map(routeOfResource)) {
+    const dev = /\bdev (\S+)/.exec(route ?? '')?.[1];
+    const net = before.nodes.flatMap(({ nets }) => nets).find(({ primary }) => primary === dev)?.net;
+    const own = nodes.find(({ name }) => name === node)!.nets.find((it) => it.net === net)?.primary;
+    if (own !== undefined && own !== dev)
+      throw new CommandFailure(`this host could not add the route "${route}"\nRename ${own} to ${dev}, and retry.`);
+  }
+}
+
+/** This only yields advice, so the join goes on if the other node cannot list its interfaces. */
+async function findSpareLinks(cluster: Cluster, shell: RemoteShell): Promise<string[]> {
+  const theirs = await shell.run('ip -j -d address show || echo []');
+  return adviseOnSpareLinks(cluster, [await listHostNics(), parseHostNics(JSON.parse(theirs.toString()))]);
 }
 
 /** A package that omits a node was restricted on purpose, and a program may need data that this host lacks. */

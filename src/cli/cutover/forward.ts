@@ -3,6 +3,9 @@
  * they get a lifetime, and then adopts them in place (core/takeover/floating/first-claim.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { runTool } from '../../../drivers/host-tool.js';
+import { routeOfResource } from '../../config/host-commands.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findFloatingAddress, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
@@ -30,6 +33,7 @@ import { hasSystemd, run, succeeds, waitUntilClear } from './system.js';
 const STANDBY_WAIT_MS = 10_000;
 /** The time in which the other masters see the lock, and in which clients act on an announcement. */
 const SETTLE_MS = 1200;
+const RTPROT_KEEPALIVED = 18;
 
 interface LiveAddress {
   address: HostAddress;
@@ -97,7 +101,20 @@ async function releaseAddresses(live: readonly LiveAddress[]): Promise<void> {
   const lifetime = ['valid_lft', String(RELEASED_LIFETIME_S), 'preferred_lft', String(RELEASED_LIFETIME_S)];
   for (const { address, nic } of live) {
     const flags = address.family === 6 ? ['nodad'] : [];
+    // The lifetime would also apply to the route that all link-local addresses share.
+    if (address.linkLocal) flags.push('noprefixroute');
     await run('ip', 'address', 'replace', formatHostAddress(address), 'dev', nic.nic, ...lifetime, ...flags);
+  }
+}
+
+/** Replaces keepalived's routes with those of the packages. They would otherwise stay behind when a package moves. */
+async function releaseRoutes({ cluster }: CutoverContext, live: readonly LiveAddress[]): Promise<void> {
+  const mine = cluster.packages.filter(({ name }) => live.some((one) => one.package === name));
+  for (const route of mine.flatMap(({ resources }) => resources.flatMap((it) => routeOfResource(it) ?? []))) {
+    const add = `route append proto ${PACKAGE_ROUTE_PROTOCOL} ${route}\n`;
+    const remove = `route delete proto ${RTPROT_KEEPALIVED} ${route}\n`;
+    // IPv6 does not allow both at once. If this fails, the package adds its route itself.
+    await runTool('ip', ['-batch', '-'], { input: route.includes(':') ? remove + add : add + remove });
   }
 }
 
@@ -113,6 +130,7 @@ async function deleteVrrpInterfaces({ self }: CutoverContext): Promise<void> {
 async function adoptPackages(context: CutoverContext, live: readonly LiveAddress[]): Promise<void> {
   const { self, log } = context;
   const adopt = async (): Promise<void> => {
+    await releaseRoutes(context, live);
     await releaseAddresses(live);
     for (const name of new Set(live.map((one) => one.package))) {
       const placed = async (): Promise<NodeStatus['packages'][number] | undefined> =>

@@ -3,10 +3,11 @@
  * host to an existing one while keeping its comments and values.
  */
 import { subnetCidr } from '../../config/values/address.js';
-import type { Cluster, IpPrefix, Package } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, IpPrefix, Package } from '../../config/cluster.js';
 import { assertNodeNameNotReserved } from '../../config/rules/reserved-names.js';
 import { ConfigEditor } from '../../config/editor.js';
 import type { PauseCause } from '../../host/pause-cause.js';
+import { CommandFailure } from '../command.js';
 import { toleratePauses } from './pause-tolerance.js';
 import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
 
@@ -42,7 +43,7 @@ const SAMPLES =
 export const stripCommentedConfigSamples = (text: string): string => text.replace(SAMPLES, '');
 
 /**
- * Appends advice on adding an interface by hand, because `baton join` and `baton import` do not detect a node's
+ * Appends advice on adding an interface by hand, because `baton import` does not detect a node's
  * interfaces again once it is in the configuration file.
  */
 export function withNoteOnAddingNicsByHand(notes: readonly string[], node: string): string[] {
@@ -175,7 +176,29 @@ export function addNodeToConfig(
     file.remove(['quorum']);
     more.push('"quorum: none" was removed, because a majority of the three nodes decides which one serves');
   }
-  return joined.size === 0 ? null : { text: file.text(), notes: [...withNoteOnAddingNicsByHand(notes, node), ...more] };
+  return joined.size === 0 ? null : { text: file.text(), notes: [...notes, ...more] };
+}
+
+/** Gives a listed node the interfaces of the server that replaces it. Throws `CommandFailure` if one is missing. */
+export function replaceNodeNics(
+  text: string,
+  { name, nets }: ClusterNode,
+  survey: HostNetworkSurvey,
+  known: ReadonlyMap<string, string>,
+): ConfigDraft {
+  const file = new ConfigEditor(text);
+  const notes = nets.map(({ net, addresses: [own] }) => {
+    const found = survey.nets.find(
+      ({ primary, addresses }) => known.get(primary) === net || addresses.some((it) => it.address === own?.address),
+    );
+    if (found === undefined)
+      throw new CommandFailure(`to replace ${name}, this host needs a working interface on network ${net}`);
+    file.set(['nodes', name, net, 'primary'], found.primary);
+    if (found.standby.length > 0) file.set(['nodes', name, net, 'standby'], found.standby);
+    else file.remove(['nodes', name, net, 'standby']);
+    return `${name} now uses ${[found.primary, ...found.standby].join(' and ')} on network ${net}`;
+  });
+  return { text: file.text(), notes };
 }
 
 export function addNodeToPackages(

@@ -19,17 +19,25 @@ export interface NewNode {
   cluster: Cluster;
   /** Whether the command may start batond. */
   starts: boolean;
+  /** Whether the node is already a member, and the file has only changed its interfaces. */
+  isReplacement: boolean;
 }
 
-/** Returns false, and does nothing, unless the cluster is running without this node. */
+/** Returns false, and starts nothing, unless the cluster is running without this node. */
 export async function joinRunningCluster(
   remote: RemoteNode,
-  { name, runDir, cluster, starts }: NewNode,
+  { name, runDir, cluster, starts, isReplacement }: NewNode,
   log: (line: string) => void,
 ): Promise<boolean> {
-  const plan = planOnNode(remote);
-  if (!plan?.joining.includes(name)) return false;
-  if (configuredArbiter(cluster)?.kind === 'disk') remote.shell(batonCommandLine(remote, 'arbiter', 'init'));
+  const plan = await planOnNode(remote);
+  if (plan === null || !(isReplacement || plan.joining.includes(name))) return false;
+  const otherEdits = describeOtherEdits(remote, plan, ['quorum', `nodes.${name}`]);
+  if (isReplacement) {
+    if (otherEdits !== null) throw new CommandFailure(otherEdits);
+    await applyOnNode(remote, log);
+    return false;
+  }
+  if (configuredArbiter(cluster)?.kind === 'disk') await remote.shell.run(batonCommandLine(remote, 'arbiter', 'init'));
   if (starts && hasSystemd() && remote.config === DEFAULT_PATHS.config.preset) {
     await assertHostIsReady(cluster, name);
     // A daemon from an earlier attempt may have another file. It is not a member, and so serves nothing.
@@ -39,10 +47,9 @@ export async function joinRunningCluster(
     log(`Next, start batond on this host. Then run this command again, or run "baton apply" on ${remote.host}.`);
     return true;
   }
-  const otherEdits = describeOtherEdits(remote, plan, ['quorum', `nodes.${name}`]);
   if (otherEdits !== null) for (const line of otherEdits.split('\n')) log(line);
   else {
-    applyOnNode(remote, log);
+    await applyOnNode(remote, log);
     log(`${name} is now a node of cluster ${cluster.name}.`);
   }
   return true;

@@ -6,8 +6,6 @@ import type { RemoteShell } from '../remote-shell.js';
 
 /** The exit code of a shell that does not find the command. A node needs only the files for another host to copy them. */
 const COMMAND_NOT_FOUND = 127;
-/** Separates the plan from whatever a login script prints. */
-const PLAN_MARK = 'baton-plan:';
 
 export interface RemoteNode {
   host: string;
@@ -21,7 +19,7 @@ export function batonCommandLine({ config }: RemoteNode, ...args: string[]): str
 }
 
 /** Returns what applying the node's file would change, or null if batond is not running there. */
-export function planOnNode(node: RemoteNode): ConfigChangePlan | null {
+export async function planOnNode(node: RemoteNode): Promise<ConfigChangePlan | null> {
   const status = batonCommandLine(node, 'status', '--json');
   const plan = batonCommandLine(node, 'plan', '--json');
   const script = [
@@ -30,10 +28,10 @@ export function planOnNode(node: RemoteNode): ConfigChangePlan | null {
     // Versions before 0.4.0 lack the flag. A plan that is blocked is still printed, with exit code 1.
     `out=$(${plan} --no-rehearsal 2>/dev/null)`,
     `[ $? != ${EXIT.usage} ] || out=$(${plan})`,
-    `printf '\\n%s%s' ${PLAN_MARK} "$out"`,
+    `printf '%s\\n' "$out"`,
   ].join('; ');
-  const output = node.shell(script).toString().split(`\n${PLAN_MARK}`)[1];
-  if (output === undefined) return null;
+  const output = (await node.shell.run(script)).toString();
+  if (output === '') return null;
   try {
     const found = JSON.parse(output) as ConfigChangePlan;
     if (Array.isArray(found.changes)) return found;
@@ -50,10 +48,10 @@ export function describeOtherEdits(node: RemoteNode, { changes }: ConfigChangePl
   return `${node.config} on ${node.host} was not applied, because it also has other edits (${others.join(', ')})\nTo review and apply all of them, run on ${node.host}: baton plan; baton apply`;
 }
 
-export function applyOnNode(node: RemoteNode, log: (line: string) => void): void {
+export async function applyOnNode(node: RemoteNode, log: (line: string) => void): Promise<void> {
   log(`Applying the configuration on ${node.host} ...`);
   try {
-    const output = node.shell(batonCommandLine(node, 'apply', '--no-rehearsal')).toString();
+    const output = (await node.shell.run(batonCommandLine(node, 'apply', '--no-rehearsal'))).toString();
     log(`${node.host}: ${output.trim().split('\n').at(-1)}`);
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;

@@ -53,7 +53,7 @@ export async function joinAndServe(join: ServingJoin): Promise<void> {
   const { remote, self, cluster, log } = join;
   const isRunningHere = (await readStatus(self)) !== null;
   const plan = await allOrNothing(async (undo) => {
-    const found = planOnNode(remote);
+    const found = await planOnNode(remote);
     await assertMayJoin(join, found, isRunningHere);
     installFiles(join, isRunningHere, undo);
     // A disk arbiter passes the check only when the other node has reserved space on it for this one.
@@ -137,23 +137,24 @@ async function activate(
   const isEdited = text !== decodeTextFile(remoteFile);
   const needsApply = plan !== null && (isEdited || plan.changes.length > 0);
   const starts = join.starts && !isRunningHere;
-  await throwIfInterrupted(undo);
+  throwIfInterrupted(undo);
   if (isEdited) {
     undo.add(`${remote.config} on ${remote.host} may still list ${self.name}`, () => revert(join, plan !== null));
-    remote.shell(replaceFileScript(remote.config, remoteFile), text);
+    await remote.shell.run(replaceFileScript(remote.config, remoteFile), text);
     log(`Added ${self.name} to ${remote.config}, here and on ${remote.host}.`);
   }
   if (hasDiskArbiter(cluster)) {
-    if (needsApply) remote.shell(batonCommandLine(remote, 'arbiter', 'init'));
+    if (needsApply) await remote.shell.run(batonCommandLine(remote, 'arbiter', 'init'));
     await assertHostIsReady(cluster, self, log);
   }
   // Without a quorum, a node whose file the cluster does not run would lead alone. With one, it has to run for its vote to be added.
-  const appliesFirst = cluster.quorum === 'none';
-  if (needsApply && appliesFirst) applyOnNode(remote, log);
-  await throwIfInterrupted(undo);
+  // A replacement is already a member, and would receive the file that describes the old server.
+  const appliesFirst = cluster.quorum === 'none' || (!plan?.joining.includes(self.name) && !join.isNew);
+  if (needsApply && appliesFirst) await applyOnNode(remote, log);
+  throwIfInterrupted(undo);
   if (starts) await startDaemon(self, undo, log);
   if (needsApply && !appliesFirst) {
-    if (starts || isRunningHere) applyOnNode(remote, log);
+    if (starts || isRunningHere) await applyOnNode(remote, log);
     else log('Once batond is running on this host, run this command again to apply the file.');
   } else if (starts && plan !== null) {
     log(`Waiting for heartbeats between ${self.name} and ${remote.host} ...`);
@@ -168,18 +169,16 @@ async function activate(
 /** Only a measured round trip shows that heartbeats pass in both directions. */
 const isInContact = ({ peers }: NodeStatus): boolean => peers.some(({ roundTripMs }) => roundTripMs !== undefined);
 
-/** Signals are handled only once the event loop runs again, which it does not while ssh runs. */
-async function throwIfInterrupted({ signal }: UndoList): Promise<void> {
-  await sleep(10);
+function throwIfInterrupted({ signal }: UndoList): void {
   if (signal.aborted) throw new CommandFailure('the command was interrupted');
 }
 
 async function revert({ remote, remoteFile, text, log }: ServingJoin, isRunning: boolean): Promise<void> {
   log(`Restoring the configuration on ${remote.host} ...`);
-  remote.shell(restoreFileScript(remote.config, remoteFile, text));
+  await remote.shell.run(restoreFileScript(remote.config, remoteFile, text));
   const refusal = async (): Promise<string | null> => {
     try {
-      if (planOnNode(remote)?.changes.length) applyOnNode(remote, () => undefined);
+      if ((await planOnNode(remote))?.changes.length) await applyOnNode(remote, () => undefined);
       return null;
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;

@@ -65,6 +65,13 @@ function cablesOf(nic: HostNic | undefined, host: readonly HostNic[]): string[] 
   return ports.length > 0 || nic.kind === 'bridge' ? ports.flatMap((port) => cablesOf(port, host)) : [nic.nic];
 }
 
+/** Returns whether the NIC has a cable of its own, and neither it nor a device on top of it is in use. */
+export function isSpareNic(nic: HostNic, host: readonly HostNic[]): boolean {
+  const isInUse = nic.master !== undefined || host.some(({ below }) => below === nic.nic);
+  const isWired = isEthernet(nic) && !nic.nic.startsWith('wl') && cablesOf(nic, host)[0] === nic.nic;
+  return isWired && !isInUse && nic.addresses.every(({ linkLocal }) => linkLocal);
+}
+
 /**
  * Groups the host's NICs into networks. `pairs` lists the NIC pairs in which the second has received frames from the
  * first. If a NIC has several subnets, one that contains an address in `near` is preferred. The NICs in `primaries`

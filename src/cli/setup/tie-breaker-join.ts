@@ -16,7 +16,7 @@ import { shellWord } from '../../config/shell-quote.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { hasSystemd } from '../cutover/system.js';
 import { replaceFileWithBackup } from '../generate-config-command.js';
-import { createRemoteShell } from '../remote-shell.js';
+import type { RemoteShell } from '../remote-shell.js';
 import { whyConfigPlanIsBlocked } from '../plan.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
@@ -25,14 +25,13 @@ import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { readFileOrNull } from '../../host/host-files.js';
 
 export const TIE_BREAKER_UNIT = 'baton-tie-breaker.service';
-const WITHOUT_SSH =
+export const CREDENTIALS_BY_HAND =
   'Without SSH, run "baton arbiter credentials" on a node, and pass its output to "baton join - --tie-breaker" on this host.';
 
 export interface TieBreakerJoinOptions {
   /** The SSH destination of a node, or `-` to read the credentials from standard input. */
   host: string;
-  ssh: string;
-  sudo: boolean;
+  shell: RemoteShell;
   /** The path of the configuration file on the node. */
   config: string;
   stateDir: string;
@@ -55,22 +54,15 @@ export interface TieBreakerJoinResult {
 type Log = (line: string) => void;
 
 export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log): Promise<TieBreakerJoinResult> {
-  const { host } = options;
+  const { host, shell } = options;
   if (options.address !== undefined) requireTieBreakerAddress(options.address);
   const path = resolve(options.credentials ?? DEFAULT_CREDENTIALS_PATH);
   if (options.credentials === undefined && process.geteuid?.() !== 0)
     throw new CommandFailure(
       'only root can install the service. To run the tie-breaker as this user instead, add: --credentials FILE',
     );
-  const node =
-    host === '-'
-      ? null
-      : {
-          host,
-          shell: createRemoteShell(host, { ...options, withoutSsh: WITHOUT_SSH }),
-          config: resolve(options.config),
-        };
-  const credentials = node === null ? await readFromInput(options) : fetchFromNode(options, node, log);
+  const node = host === '-' ? null : { host, shell, config: resolve(options.config) };
+  const credentials = node === null ? await readFromInput(options) : await fetchFromNode(options, node, log);
   const { cluster } = credentials;
   const address = formatTieBreakerAddress(credentials);
   const present = presentCredentials(path);
@@ -98,24 +90,29 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
     );
   }
   if (node === null) log(`When it is running, run on a node: baton arbiter set ${shellWord(address)}`);
-  else addToConfiguration(node, address, started, log);
-  return { cluster, address, written: path, started, active: node !== null && activate(node, started, log) };
+  else await addToConfiguration(node, address, started, log);
+  return { cluster, address, written: path, started, active: node !== null && (await activate(node, started, log)) };
 }
 
-function runArbiterCommand(node: RemoteNode, ...args: string[]): string {
-  return node.shell(batonCommandLine(node, 'arbiter', ...args)).toString();
+async function runArbiterCommand(node: RemoteNode, ...args: string[]): Promise<string> {
+  return (await node.shell.run(batonCommandLine(node, 'arbiter', ...args))).toString();
 }
 
-function fetchFromNode(options: TieBreakerJoinOptions, node: RemoteNode, log: Log): TieBreakerCredentials {
-  const { host, ssh, address } = options;
+async function fetchFromNode(
+  options: TieBreakerJoinOptions,
+  node: RemoteNode,
+  log: Log,
+): Promise<TieBreakerCredentials> {
+  const { host, address } = options;
   if (address !== undefined)
-    return requireCredentials(runArbiterCommand(node, 'credentials', '--address', address), host);
-  // This runs without sudo, which would remove the variable.
-  const connection = createRemoteShell(host, { ssh, sudo: false, withoutSsh: WITHOUT_SSH })(
-    'echo "$SSH_CONNECTION"',
-  ).toString();
-  const source = parseAddress(connection.trim().split('\n').at(-1)!.split(' ')[0]!)?.address;
-  const output = runArbiterCommand(node, 'credentials', ...(source === undefined ? [] : ['--default-address', source]));
+    return requireCredentials(await runArbiterCommand(node, 'credentials', '--address', address), host);
+  const connection = (await node.shell.run('echo "$SSH_CONNECTION"')).toString();
+  const source = parseAddress(connection.split(' ')[0]!)?.address;
+  const output = await runArbiterCommand(
+    node,
+    'credentials',
+    ...(source === undefined ? [] : ['--default-address', source]),
+  );
   const credentials = requireCredentials(output, host);
   if (source !== undefined && source !== credentials.host && parseAddress(credentials.host) !== null)
     log(
@@ -178,12 +175,12 @@ function installCredentials(path: string, text: string): void {
   if (replaceFileWithBackup(path, text, 0o600)) rmSync(`${path}.before`);
 }
 
-function addToConfiguration(node: RemoteNode, address: string, started: boolean, log: Log): void {
+async function addToConfiguration(node: RemoteNode, address: string, started: boolean, log: Log): Promise<void> {
   const { host } = node;
   if (started) log(`Checking that ${host} reaches the tie-breaker ...`);
   let output: string;
   try {
-    output = runArbiterCommand(node, 'set', address, ...(started ? [] : ['--no-check']));
+    output = await runArbiterCommand(node, 'set', address, ...(started ? [] : ['--no-check']));
   } catch (error) {
     if (!(error instanceof CommandFailure) || !started) throw error;
     throw new CommandFailure(
@@ -194,8 +191,8 @@ function addToConfiguration(node: RemoteNode, address: string, started: boolean,
 }
 
 /** Applies the node's file if the cluster is running. Returns whether the running cluster now uses this tie-breaker. */
-function activate(node: RemoteNode, started: boolean, log: Log): boolean {
-  const plan = planOnNode(node);
+async function activate(node: RemoteNode, started: boolean, log: Log): Promise<boolean> {
+  const plan = await planOnNode(node);
   if (plan === null) return false;
   if (!plan.changes.some(({ at }) => at === 'quorum' || at.startsWith('quorum.arbiter'))) {
     log('The running cluster already uses this tie-breaker.');
@@ -209,7 +206,7 @@ function activate(node: RemoteNode, started: boolean, log: Log): boolean {
   }
   const otherEdits = describeOtherEdits(node, plan, ['quorum']);
   if (otherEdits !== null) throw new CommandFailure(otherEdits);
-  applyOnNode(node, log);
+  await applyOnNode(node, log);
   log('The cluster now uses this tie-breaker.');
   return true;
 }

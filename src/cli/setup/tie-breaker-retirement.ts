@@ -25,7 +25,7 @@ export async function retireTieBreaker(
   log('Removing the tie-breaker, because its host now votes as a node ...');
   try {
     await waitForStatus(cluster, self, undefined, whyTieBreakerIsNeeded);
-    removeFromConfiguration(remote, log);
+    await removeFromConfiguration(remote, log);
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     log(`warning: the tie-breaker was not removed: ${error.message.split('\n')[0]}`);
@@ -45,12 +45,12 @@ function whyTieBreakerIsNeeded({ membership }: NodeStatus): string | null {
   return isSettled && !voters.includes(ARBITER_VOTER_NAME) ? null : 'the cluster still counts on its vote';
 }
 
-function removeFromConfiguration(remote: RemoteNode, log: (line: string) => void): void {
-  const before = remote.shell(readFileScript(remote.config, 'baton init ADDRESS'));
-  if (planOnNode(remote)?.changes.length !== 0)
+async function removeFromConfiguration(remote: RemoteNode, log: (line: string) => void): Promise<void> {
+  const before = await remote.shell.run(readFileScript(remote.config, 'baton init ADDRESS'));
+  if ((await planOnNode(remote))?.changes.length !== 0)
     throw new CommandFailure(`${remote.config} on ${remote.host} is not the active configuration`);
   const file = new ConfigEditor(decodeTextFile(before));
   file.remove(['quorum']);
-  remote.shell(replaceFileScript(remote.config, before), file.text());
-  applyOnNode(remote, log);
+  await remote.shell.run(replaceFileScript(remote.config, before), file.text());
+  await applyOnNode(remote, log);
 }

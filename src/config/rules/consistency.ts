@@ -367,6 +367,13 @@ function resourceNets(candidate: Package, cluster: Cluster, checkNet: NameCheck,
   return candidate.resources.flatMap((resource, i) => {
     if (resource.kind !== 'address') return [];
     const path: ConfigKeyPath = [...at, 'resources', i, 'net'];
+    if (resource.net === '')
+      return [
+        {
+          path,
+          text: `baton cannot tell the network of this virtual IP; add the net key, such as net: ${cluster.nets[0]?.name}`,
+        },
+      ];
     const unknown = checkNet(resource.net, path);
     if (unknown.length > 0) return unknown;
     const without = cluster.nodes.find(

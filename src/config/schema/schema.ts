@@ -149,10 +149,6 @@ const resource = mapping(
     field.multiKeyValidationOptions(`a resource needs exactly one of these keys: ${kinds.join(', ')}`),
   )
   .refine(
-    (it) => it.address === undefined || it.net !== undefined,
-    field.multiKeyValidationOptions('a virtual IP needs a network; add the net key, such as net: public'),
-  )
-  .refine(
     (it) => it.address !== undefined || [it.net, it.mac, it.source].every((value) => value === undefined),
     field.multiKeyValidationOptions(
       'the keys net, mac and source apply only to an address resource; remove them from this program',

@@ -28,7 +28,6 @@ export interface DeadServiceResult {
   from: string;
   /** The node that has the address in the end. It is `from` if the address stays. */
   to: string | null;
-  afterMs: Ms;
 }
 
 export interface LastServerResult {
@@ -128,13 +127,11 @@ async function moveToEachNode(trial: Trial, questioned: QuestionedPackage): Prom
 
 async function killServices(trial: Trial): Promise<Map<QuestionedPackage, DeadServiceResult>> {
   const asked = trial.running().filter(({ serviceChecks }) => serviceChecks.length > 0);
-  const results = new Map(asked.map((it) => [it, { from: trial.ownerOf(it)!, to: trial.ownerOf(it), afterMs: 0 }]));
+  const results = new Map(asked.map((it) => [it, { from: trial.ownerOf(it)!, to: trial.ownerOf(it) }]));
   for (const [it, { from }] of results) for (const nth of it.serviceChecks) trial.failCheck(it, from, nth);
-  const startedAt = trial.lab.now();
   const hasLeft = ({ from, to }: DeadServiceResult): boolean => to !== null && to !== from;
   await trial.runUntil(() => {
-    for (const [it, result] of results)
-      if (!hasLeft(result)) Object.assign(result, { to: trial.ownerOf(it), afterMs: trial.lab.now() - startedAt });
+    for (const [it, result] of results) if (!hasLeft(result)) result.to = trial.ownerOf(it);
     return [...results.values()].every(hasLeft);
   });
   return results;

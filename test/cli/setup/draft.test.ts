@@ -6,6 +6,7 @@ import { draftNewConfig, addNodeToConfig, stripCommentedConfigSamples } from '..
 import { ConfigEditor } from '../../../src/config/editor.js';
 import { chooseNetworks } from '../../../src/cli/setup/network-choice.js';
 import { withoutGeneratedTiming } from '../../../src/cli/setup/pause-tolerance.js';
+import { adviseOnSpareLinks } from '../../../src/cli/setup/spare-links.js';
 import { surveyHostNetworks } from '../../../src/cli/setup/survey.js';
 
 const address = (text: string, more = {}): HostAddress => {
@@ -121,10 +122,22 @@ test('the commented samples of a new file are valid once they are filled in', ()
   expect(stripCommentedConfigSamples(both.text)).not.toContain('ADDRESS');
 });
 
-test('a joining host with an interface that is down is shown how to add that interface later', () => {
+test.each<[string, (last: number) => HostNic[], RegExp]>([
+  [
+    'an interface that is down',
+    () => [nic('eth1', [], { admin: false })],
+    /nodes\.beta\.public.*\n +standby: \[eth1\]/,
+  ],
+  ['a second subnet', (last) => [nic('hb0', [address(`10.78.0.${last}/24`)])], /hb0, address: 10.78.0.2\/24 .*beta$/],
+  ['different subnets', (last) => [nic('hb0', [address(`10.78.${last}.1/24`)])], /^$/],
+  ['NAT interfaces', () => [nic('eth1', [address('10.0.2.15/24')])], /^$/],
+  ['container bridges', (last) => [nic('docker0', [address(`172.17.0.${last}/16`)])], /^$/],
+  ['ports of a bond, and Wi-Fi', () => [nic('eth1', [], { master: 'eth0' }), nic('wlan0')], /^$/],
+])('join advises two hosts with %s only on what they can use', (_, more, advice) => {
+  const hosts = [1, 2].map((last) => [nic('eth0', [address(`10.77.0.${last}/24`)]), ...more(last)]);
   const { text } = draftNewConfig('shop', '/key', 'alpha', surveyHostNetworks([nic('eth0', [OWN])], [], []));
-  const found = surveyHostNetworks([nic('eth0', [address('10.77.0.2/24')]), nic('eth1', [], { admin: false })], [], []);
-  expect(addNodeToConfig(text, parseCluster(text), 'beta', found)!.notes.at(-1)).toMatch(/under nodes\.beta.*standby:/);
+  const both = addNodeToConfig(text, parseCluster(text), 'beta', surveyHostNetworks(hosts[1]!, [], []))!;
+  expect(adviseOnSpareLinks(parseCluster(both.text), hosts).join('\n')).toMatch(advice);
 });
 
 test('a configuration file that uses every key keeps its meaning and comments when it passes through the editor', () => {

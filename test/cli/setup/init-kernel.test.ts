@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { asRoot } from '../../drivers/linux/inside.js';
-import { HOSTS, Servers, VIP } from './servers.js';
+import { HOSTS, Servers, VIP, type Host } from './servers.js';
 
 describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 200_000 }, () => {
   let servers: Servers;
@@ -112,6 +112,23 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     await servers.succeed('alpha', 'rm $OWN/broken');
   });
 
+  async function replaceServer(host: Host, peer: Host): Promise<void> {
+    servers.killAll(host);
+    const number = HOSTS.indexOf(host) + 1;
+    const rename = 'ip address flush eth0; ip link set eth0 down; ip link set eth0 name ens3 up';
+    const addresses = [`10.77.0.${number}/24`, `fd77::${number}/64`].map((it) => `ip address add ${it} dev ens3`);
+    await servers.succeed(host, `rm -r $OWN/*; nft flush ruleset; ${rename}; ${addresses.join('; ')}`);
+    await servers.succeed(host, 'ip route add default via 10.77.0.254');
+    await expect
+      .poll(async () => (await servers.on(peer, 'baton status')).text, { timeout: 30_000 })
+      .toContain('offline');
+    expect(await servers.lostPingsDuring(() => servers.succeed(host, `baton join ${peer}`))).toBe(0);
+    await servers.succeed(peer, `baton package move vip --to ${host}`);
+    expect(servers.spaces[host].ip('address show ens3')).toContain(VIP);
+  }
+
+  test('a replacement server whose interface has another name joins', () => replaceServer('alpha', 'beta'));
+
   test('a third server joins the package, and gives the cluster a quorum', async () => {
     const lost = await servers.lostPingsDuring(async () =>
       expect(await servers.succeed('gamma', 'baton join alpha')).toContain('Split brain. A server answers only while'),
@@ -119,4 +136,8 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     const { quorum, packages } = parseCluster(servers.textOf('gamma'));
     expect([lost, quorum, packages[0]!.nodes]).toEqual([0, undefined, HOSTS]);
   });
+
+  test('such a replacement also joins a cluster with a quorum', { tags: 'release' }, () =>
+    replaceServer('beta', 'alpha'),
+  );
 });

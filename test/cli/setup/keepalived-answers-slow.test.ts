@@ -93,6 +93,17 @@ test.each([
     files: [101, 100].map((priority) => tracking(0, `priority ${priority}`, 'pidof nginx || killall keepalived')),
     answers: 'unknown yes yes',
   },
+  {
+    name: 'the script of the check is missing',
+    files: [101, 100].map((priority) => tracking(0, `priority ${priority}`, '/bin/sh /missing/check')),
+    answers: 'unknown unknown unknown',
+  },
+  {
+    name: 'a notify script is missing, and a weight is too small',
+    files: pair(-10, 'notify /missing/notify', 150),
+    answers: 'no unknown unknown',
+    note: /keeps the highest priority/,
+  },
   { name: 'the cluster has one node', files: pair(0).slice(1), answers: 'unknown unknown unknown' },
 ])('the answers are $answers if $name', async ({ files, more, answers, note, mustFix = NOTHING }) => {
   const found = await simulateImport(imported(files, more), { limitMs: Infinity });

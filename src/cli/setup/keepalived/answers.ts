@@ -2,7 +2,7 @@
 import type { Cluster, Package } from '../../../config/cluster.js';
 import { checkRunsOn } from '../../../core/health/checks/check.js';
 import { reservedNodeNameProblem } from '../../../config/rules/reserved-names.js';
-import { formatTimeSpan, joinWithAnd } from '../../../render/text/words.js';
+import { joinWithAnd } from '../../../render/text/words.js';
 import { askQuestions, type PackageResults } from '../../../simulation/what-if/questions.js';
 import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../../simulation/what-if/situation.js';
 import { describeChecks, type CheckBehavior } from './check-behavior.js';
@@ -82,11 +82,16 @@ export async function simulateImport(
     return Object.entries(verdicts).map(([question, verdict]): ImportAnswer => ({
       packages: group.members.map(({ name }) => name),
       question: question as ImportAnswer['question'],
-      answer: verdict.answer,
-      text: verdict.text,
+      ...withoutGuess(verdict, group.behavior),
     }));
   });
   return { answers, ...notes.list() };
+}
+
+/** A verdict with advice follows from the file's weights or quorum. Any other depends on what the scripts do. */
+function withoutGuess({ answer, text, advice }: Verdict, { unreadScript }: CheckBehavior): Verdict {
+  if (unreadScript === undefined || answer === 'unknown' || advice !== undefined) return { answer, text };
+  return { answer: 'unknown', text: `${unreadScript} cannot be read on this host` };
 }
 
 /** Leaves out the packages without a virtual IP, about which the questions say nothing. */
@@ -128,10 +133,8 @@ async function simulateGroups(
 
 function judgeDeadService({ members, behavior }: Group, { deadService }: PackageResults): Verdict | null {
   const { pkg, serviceChecks, hasStoppingCheck, activeOnlyChecks } = behavior;
-  if (deadService !== undefined && deadService.to !== null && deadService.to !== deadService.from) {
-    const { from, to, afterMs } = deadService;
-    return { answer: 'yes', text: `it moves from ${from} to ${to} after ${formatTimeSpan(afterMs)}` };
-  }
+  if (deadService !== undefined && deadService.to !== null && deadService.to !== deadService.from)
+    return { answer: 'yes', text: `it moves from ${deadService.from} to ${deadService.to} once the checks fail` };
   if (hasStoppingCheck)
     return { answer: 'unknown', text: 'a script stops keepalived instead of reporting the failure' };
   if (serviceChecks.length === 0) return { answer: 'no', text: 'no health check tests a service' };
@@ -179,7 +182,7 @@ function judgeMove({ behavior }: Group, { move }: PackageResults): Verdict | nul
 /** Returns the advice for a package whose checks fail on every standby node, because its hooks start and stop the service. */
 function adviseProgram({ behavior }: Group): Verdict['advice'] {
   const found = behavior.activeOnlyChecks.find(({ isNamed }) => isNamed) ?? behavior.activeOnlyChecks[0];
-  if (found === undefined) return undefined;
+  if (found === undefined || (!found.isNamed && behavior.unreadScript !== undefined)) return undefined;
   const { verb, service, kind } = found.command;
   const cause =
     verb === 'stop'

@@ -6,7 +6,7 @@ import type { QuestionedPackage } from '../../../simulation/what-if/questions.js
 import type { ImportHost } from './host.js';
 import { findMentionsOfOtherNode } from './node-addresses.js';
 import { findServiceTest } from './replacement-check.js';
-import { readScripts } from './script-text.js';
+import { findUnreadScript, readScripts } from './script-text.js';
 import { stopsKeepalived } from './scripts.js';
 import { findServiceCommands, type ServiceCommand } from './service-commands.js';
 
@@ -24,6 +24,8 @@ export interface CheckBehavior extends QuestionedPackage {
   activeOnlyChecks: ActiveOnlyCheck[];
   /** Whether a check stops keepalived when its service dies, so that its exit code is unknown. */
   hasStoppingCheck: boolean;
+  /** A script whose effect on the checks is unknown, because it cannot be read. */
+  unreadScript: string | undefined;
 }
 
 /** The services whose unit and process have different names, after `stemOf` has shortened them. */
@@ -42,8 +44,11 @@ export function describeChecks(cluster: Cluster, pkg: Package, host: ImportHost)
   const ofUplink = numbered.filter(({ check }) => check.target.kind === 'interface' && check.weight !== undefined);
   const nodes = cluster.nodes.filter(({ name }) => pkg.nodes.includes(name));
   const on = (node: string): typeof numbered => ofService.filter(({ check }) => checkRunsOn(check, node));
+  const commands = ofService.flatMap(({ check: { target } }) => (target.kind === 'command' ? [target.command] : []));
+  if (ofService.length > 0) commands.push(...(pkg.hooks ?? []).map(({ command }) => command));
   return {
     pkg,
+    unreadScript: commands.flatMap((command) => findUnreadScript(host, command) ?? [])[0],
     serviceChecks: (ofService.length > 0 ? failing : ofUplink).map(({ nth }) => nth),
     hasStoppingCheck: failing.length < ofService.length,
     activeOnlyChecks: pkg.nodes.flatMap((node) => findActiveOnlyChecks(host, pkg, node, on(node))),

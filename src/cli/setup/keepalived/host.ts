@@ -11,6 +11,7 @@ export interface InspectedProgram {
   whyUnsafe: string | null;
   /** The text of a script. It is null for a binary, and for a file that cannot be read. */
   text: string | null;
+  isUnreadable?: boolean;
 }
 
 export interface ImportHost {
@@ -33,16 +34,16 @@ export const thisHost: ImportHost = {
     const stat = existsSync(path) ? statSync(path) : null;
     if (!stat?.isFile()) return null;
     const isExecutable = (stat.mode & 0o111) !== 0;
-    return { isExecutable, whyUnsafe: isExecutable ? whyProgramIsUnsafeToRun(path) : null, text: scriptText(path) };
+    return { isExecutable, whyUnsafe: isExecutable ? whyProgramIsUnsafeToRun(path) : null, ...readScript(path) };
   },
   hasUser: (name) => runToolSync('id', ['-u', name], { timeoutMs: 10_000 }).code === 0,
 };
 
-function scriptText(path: string): string | null {
+function readScript(path: string): Pick<InspectedProgram, 'text' | 'isUnreadable'> {
   try {
     const bytes = readRegularFileSync(path, MIB);
-    return bytes.includes(0) ? null : bytes.toString();
-  } catch {
-    return null;
+    return { text: bytes.includes(0) ? null : bytes.toString() };
+  } catch (error) {
+    return { text: null, isUnreadable: (error as NodeJS.ErrnoException).code === 'EACCES' };
   }
 }

@@ -3,6 +3,8 @@ import type { ImportHost } from './host.js';
 import { splitCommandLine } from './syntax.js';
 
 const FILES_TO_INSPECT_MAX = 8;
+/** Matches a path that follows a shell, or has the extension of a script. */
+const SCRIPT_PATH = /(?<=\/(?:ba|da)?sh (?:-c )?)\/[\w./@+-]+|(?<![^\s"'])\/[\w./@+-]+\.(?:sh|py|pl)\b/g;
 
 /** Maps the path of each script to its text. The command line itself has the empty path. */
 export function readScripts(host: ImportHost, line: string): Map<string, string> {
@@ -18,6 +20,16 @@ export function readScripts(host: ImportHost, line: string): Map<string, string>
     }
   }
   return texts;
+}
+
+/** Returns the command's program, or a script that it names, if that is missing or unreadable on this host. */
+export function findUnreadScript(host: ImportHost, command: readonly string[]): string | undefined {
+  const lines = [...readScripts(host, command.join(' ')).values()].flatMap((text) => text.split('\n'));
+  const named = lines.flatMap(commandsOnLine).flatMap((code) => code.match(SCRIPT_PATH) ?? []);
+  return [...command.slice(0, 1), ...named].find((path) => {
+    const found = host.inspect(path);
+    return found === null || found.isUnreadable;
+  });
 }
 
 /** Splits a line of a shell script into commands, without its comment. */
