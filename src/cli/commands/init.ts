@@ -8,7 +8,7 @@ import { writeNewKeyFile } from '../../config/key.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { isHostPrefix } from '../../config/values/address.js';
-import { isLinkLocal } from '../../core/health/targets/target-frames.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';

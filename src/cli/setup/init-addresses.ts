@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import type { IpPrefix } from '../../config/cluster.js';
 import { isHostPrefix, parsePrefix } from '../../config/values/address.js';
-import { isLinkLocal } from '../../core/health/targets/target-frames.js';
+import { isLinkLocal } from '../../core/wire/ip.js';
 import type { DefaultGateway } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { isUsableTarget, subnetHolds, type DiscoveredNet } from './survey.js';

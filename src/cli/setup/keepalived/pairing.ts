@@ -1,6 +1,6 @@
 /** Finds the instances in the nodes' files that belong together, and fills in the nodes whose file is missing. */
 import { shellWord } from '../../../config/shell-quote.js';
-import { isLinkLocal } from '../../../core/health/targets/target-frames.js';
+import { withZone } from '../../../core/wire/ip.js';
 import type { ImportedAddress } from './addresses.js';
 import { withAddressesOf } from './node-addresses.js';
 import type { ImportContext } from './node-file.js';
@@ -9,8 +9,7 @@ import { OWNER_PRIORITY } from './protocol.js';
 import { KeepalivedError } from './statement.js';
 
 /** Identifies a virtual IP. The same link-local address can be on several networks. */
-export const bareAddress = ({ address, net }: ImportedAddress): string =>
-  address.split('/')[0]! + (isLinkLocal(address) ? `%${net}` : '');
+export const bareAddress = ({ address, net }: ImportedAddress): string => withZone(address.split('/')[0]!, net);
 
 /** Groups the views that share a virtual IP or a virtual router. The names of instances need not agree. */
 export function pairViews(views: readonly PackageView[], { notes }: ImportContext): PackageView[][] {

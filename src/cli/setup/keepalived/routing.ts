@@ -1,7 +1,7 @@
 /** Translates `virtual_routes` and `virtual_rules` into the arguments of ip(8) that `route` and `rule` resources take. */
 import { findRouteDestination } from '../../../config/host-commands.js';
 import { parseAddress, parsePrefix } from '../../../config/values/address.js';
-import { isLinkLocal } from '../../../core/health/targets/target-frames.js';
+import { isLinkLocal } from '../../../core/wire/ip.js';
 import { subnetHolds } from '../survey.js';
 import { underlyingNic, type ImportedAddress } from './addresses.js';
 import type { NodeFile } from './node-file.js';
