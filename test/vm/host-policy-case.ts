@@ -1,6 +1,6 @@
 /**
  * Runs the shipped unit on a Debian guest with auditd and swap, which no namespace can have for itself. The standby node
- * and the client are namespaces of the same guest.
+ * and the client are namespaces of the same guest. For comparison, keepalived serves a second address with the same timeout.
  *
  * Proves: docs/samples/audit.rules
  */
@@ -22,6 +22,18 @@ nodes:
 packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } }
 `;
 
+const keepalivedFile = (priority: number): string => `vrrp_instance peer {
+  version 3
+  interface eth0
+  virtual_router_id 51
+  priority ${priority}
+  advert_int 0.28
+  virtual_ipaddress {
+    10.77.0.101/24
+  }
+}
+`;
+
 const START = `
 ip netns add client; ip netns add beta
 ip -n client link add lan up type bridge; ip -n client address add 10.77.0.254/24 dev lan
@@ -35,16 +47,22 @@ systemctl start batond
 # This is batond's share of a slow and busy disk.
 systemctl set-property batond 'IOReadIOPSMax=/dev/vdc 100'
 systemd-run -q -p MemorySwapMax=0 ip netns exec beta baton daemon --node beta --run-dir /run/beta --state-dir /run/beta-state
-sleep 20; ip address | grep -q 10.77.0.100 || baton package move web --to alpha`;
+sleep 20; ip address | grep -q 10.77.0.100 || baton package move web --to alpha
+cp /etc/alpha.conf /etc/keepalived/keepalived.conf; systemctl start keepalived
+systemctl set-property keepalived 'IOReadIOPSMax=/dev/vdc 100'; sleep 2
+systemd-run -q -u standby -p MemorySwapMax=0 ip netns exec beta keepalived -nlG -f /etc/beta.conf -p /run/beta.pid -r /run/beta-vrrp.pid
+sleep 3; systemctl -q is-active standby; ip address | grep -q 10.77.0.101`;
 
 const COUNT_RECORDS = `sleep 1; before=$(wc -l < /var/log/audit/audit.log); sleep 5
 echo $(($(wc -l < /var/log/audit/audit.log) - before))`;
 
 /** The job uses more memory than the guest has. */
 const PRESSURE = `
-systemd-run -q --scope -p MemorySwapMax=0 ip netns exec client chrt -f 20 ping -q -i 0.05 10.77.0.100 & sleep 2
+for host in 100 101; do
+  systemd-run -q --scope -p MemorySwapMax=0 ip netns exec client chrt -f 20 ping -q -i 0.05 10.77.0.$host > /run/ping-$host &
+done; sleep 2
 node -e 'const memory = Buffer.alloc(600e6); for (let pass = 1; pass < 4; pass++) for (let at = 0; at < memory.length; at += 4096) memory[at] = pass'
-sleep 2; kill -INT $!; wait
+sleep 2; kill -INT $(jobs -p); wait; cat /run/ping-100
 grep VmSwap /proc/$(systemctl show --value -p MainPID batond)/status; grep pswpout /proc/vmstat; ip -o address`;
 
 function bootDebian(fixture: VmFixture): Promise<VirtualMachine> {
@@ -53,10 +71,12 @@ function bootDebian(fixture: VmFixture): Promise<VirtualMachine> {
   const files = hostFiles({ name: 'alpha', address: '10.77.0.1', masked: [] }, {});
   files.text('etc/baton/cluster.yaml', CLUSTER);
   files.text('etc/baton/cluster.key', 'ba'.repeat(32), 0o600);
+  files.text('etc/alpha.conf', keepalivedFile(150));
+  files.text('etc/beta.conf', keepalivedFile(100));
   for (const [name, script] of Object.entries({ start: START, 'count-records': COUNT_RECORDS, pressure: PRESSURE }))
     files.text(`usr/local/bin/${name}`, `#!/bin/bash -e\n${script}\n`, 0o755);
   writeInitramfs(path('debian.cpio'), kernel, files);
-  const root = rootDisk(debianRoot('bookworm', ['udev', 'kmod', 'procps', 'auditd']), kernel);
+  const root = rootDisk(debianRoot('bookworm', ['udev', 'kmod', 'procps', 'auditd', 'keepalived']), kernel);
   execFileSync('cp', ['--sparse=always', root, path('root.img')]);
   execFileSync('truncate', ['--size', '1G', path('swap.img')]);
   const disks = [path('root.img'), batonDisk(path('baton')), path('swap.img')];
@@ -87,6 +107,12 @@ async function applyPressure(guest: VirtualMachine) {
   return { sent, lost: sent - figure(/(\d+) received/), swappedKib: figure(/VmSwap:\s*(\d+)/), hasAddress };
 }
 
+async function describeKeepalived(guest: VirtualMachine): Promise<string> {
+  const pings = await guest.runOrThrow('grep transmitted /run/ping-101');
+  const takeovers = await guest.run("journalctl -u standby | grep -c 'Entering MASTER'");
+  return `keepalived beside it: ${pings.trim()}; ${takeovers.text.trim()} takeovers so far`;
+}
+
 export const HOST_POLICY_CASE: VmCase = {
   name: 'audit-and-swap',
   title: 'the sample rule keeps batond out of the audit log, and its unit keeps it out of swap',
@@ -96,9 +122,11 @@ export const HOST_POLICY_CASE: VmCase = {
     await testAuditRule(guest, fixture);
     const shipped = await applyPressure(guest);
     fixture.report(`with the shipped unit: ${JSON.stringify(shipped)}`);
+    fixture.report(await describeKeepalived(guest));
     assertThat(shipped.hasAddress && shipped.lost === 0 && shipped.swappedKib === 0, 'the pressure affected batond');
     await guest.runOrThrow('systemctl set-property batond MemorySwapMax=infinity');
     fixture.report(`with swap allowed: ${JSON.stringify(await applyPressure(guest))}`);
+    fixture.report(await describeKeepalived(guest));
     // doctor needs an answer from batond, which must first read a part of its heap back.
     await guest.run("systemctl set-property batond 'IOReadIOPSMax=/dev/vdc 1000000'; baton status");
     assertThat(await doctorFinds(guest, 'swapped-out'), 'doctor does not report the pages in swap');
