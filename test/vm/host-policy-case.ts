@@ -63,7 +63,8 @@ for host in 100 101; do
 done; sleep 2
 node -e 'const memory = Buffer.alloc(600e6); for (let pass = 1; pass < 4; pass++) for (let at = 0; at < memory.length; at += 4096) memory[at] = pass'
 sleep 2; kill -INT $(jobs -p); wait; cat /run/ping-100
-grep VmSwap /proc/$(systemctl show --value -p MainPID batond)/status; grep pswpout /proc/vmstat; ip -o address`;
+grep VmSwap /proc/$(systemctl show --value -p MainPID batond)/status || echo batond is restarting
+grep pswpout /proc/vmstat; ip -o address`;
 
 function bootDebian(fixture: VmFixture): Promise<VirtualMachine> {
   const kernel = fetchGuestKernel('6.1');
@@ -127,8 +128,9 @@ export const HOST_POLICY_CASE: VmCase = {
     await guest.runOrThrow('systemctl set-property batond MemorySwapMax=infinity');
     fixture.report(`with swap allowed: ${JSON.stringify(await applyPressure(guest))}`);
     fixture.report(await describeKeepalived(guest));
-    // doctor needs an answer from batond, which must first read a part of its heap back.
-    await guest.run("systemctl set-property batond 'IOReadIOPSMax=/dev/vdc 1000000'; baton status");
+    // The pressure may have made batond restart, so a part of its memory is swapped out again.
+    await guest.run("systemctl set-property batond 'IOReadIOPSMax=/dev/vdc 1000000'; systemctl start batond");
+    await guest.run('echo 100M > /sys/fs/cgroup/system.slice/batond.service/memory.reclaim; baton status');
     assertThat(await doctorFinds(guest, 'swapped-out'), 'doctor does not report the pages in swap');
   },
 };
