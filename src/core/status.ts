@@ -283,6 +283,8 @@ export interface PackageStatus {
   mayBeServedAlone?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
+  /** If the package runs without those networks because no node has them, its virtual IPs on the other networks. */
+  addressesUp?: string[];
   /** The package's networks on which its node loses frames. Absent if there are none. */
   netsLossy?: string[];
   /**

@@ -10,6 +10,7 @@ import { clientPathsByPackage } from '../health/routes/client-routes.js';
 import { isRoutedPackage } from '../configured/routed.js';
 import { clientNetsByPackage } from '../configured/client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
+import { requiredNetsByPackage } from './candidates/required-nets.js';
 
 /**
  * Tracks for how long each named condition has held without interruption. A condition counts as ended if a placement
@@ -40,13 +41,16 @@ export function buildClusterSnapshot(
     if (now < dueAt) wakeAt(dueAt);
     return now >= dueAt;
   };
+  const nodes = Object.fromEntries(
+    cluster.nodes.map(({ name }) => [name, nodeSnapshot(context, name, lasts, netDownMs)]),
+  );
   return {
     now,
     nodeTimeoutMs,
     netDownMs,
     packages,
-    clientNets: clientNetsByPackage(cluster),
-    nodes: Object.fromEntries(cluster.nodes.map(({ name }) => [name, nodeSnapshot(context, name, lasts, netDownMs)])),
+    clientNets: requiredNetsByPackage(cluster, nodes, document.orders),
+    nodes,
     capacities: Object.fromEntries(
       cluster.nodes.flatMap(({ name, capacity }) => (capacity === undefined ? [] : [[name, capacity]])),
     ),

@@ -259,7 +259,7 @@ export interface ClusterSnapshot {
   /** How long a network must be down on a node before a package leaves because of it. */
   netDownMs: Ms;
   packages: readonly Package[];
-  /** The networks through which clients reach each package. */
+  /** The client networks that each package needs (`required-nets.ts`). */
   clientNets: Readonly<Record<string, readonly string[]>>;
   /** The nodes by name, in configuration order. */
   nodes: Record<string, NodeSnapshot>;

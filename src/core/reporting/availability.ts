@@ -69,11 +69,7 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
   ): AvailabilityRecord => ({ state, node, cause, isPlanned: false, doubt, fault: null });
   if (state === 'running' && nodeHealth === 'online') {
     if (fault === null) return record('up', null);
-    // An answered connection does not prove that the service works, but it disproves that clients cannot reach it.
-    return {
-      ...record('down', fault.cause, fault.cause === 'check' && fault.isAnswering ? 'clients-answered' : null),
-      fault,
-    };
+    return { ...record('down', fault.cause, doubtDespite(fault)), fault };
   }
   const isNodeAway = node !== null && nodeHealth !== 'online';
   if (isStoppedByOperator(facts)) return record('stopped', 'operator');
@@ -96,6 +92,12 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
   return { ...record('down', 'changing', mayServe), isPlanned };
 }
 
+function doubtDespite(fault: ServiceFault): Doubt | null {
+  if (fault.cause === 'network' && fault.addressesUp) return 'other-network';
+  // An answered connection does not prove that the service works, but it disproves that clients cannot reach it.
+  return fault.cause === 'check' && fault.isAnswering ? 'clients-answered' : null;
+}
+
 function isStoppedByOperator(facts: AvailabilityFacts): boolean {
   const { state, node, enabled, decision = '' } = facts;
   if (state === 'failed' || state === 'unclean') return false;
@@ -112,6 +114,7 @@ export interface ServiceFacts {
   /** The node that runs the package. */
   node: string;
   netsDown: readonly string[];
+  addressesUp?: PackageStatus['addressesUp'];
   checks: PackageStatus['checks'];
   priorities: PackageStatus['priorities'];
   provider: ProviderStatus['state'] | undefined;
@@ -124,7 +127,7 @@ export interface ServiceFacts {
 }
 
 export type ServiceFault = { node: string } & (
-  | { cause: 'network'; nets: readonly string[] }
+  | { cause: 'network'; nets: readonly string[]; addressesUp?: readonly string[] }
   | { cause: 'check'; check: string | undefined; isAnswering: boolean }
   | { cause: 'address'; isGateBlocked: boolean }
   | { cause: 'program'; program: string }
@@ -134,8 +137,9 @@ export type ServiceFault = { node: string } & (
 
 /** Returns why no client can use the package, or null. The probes come last, because they do not name a cause. */
 export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
-  const { node, netsDown, local, reachability, hasAlarm } = facts;
-  if (netsDown.length > 0 || hasAlarm('net-down-nowhere-to-go')) return { cause: 'network', node, nets: netsDown };
+  const { node, netsDown, addressesUp, local, reachability, hasAlarm } = facts;
+  if ((netsDown.length > 0 && !addressesUp) || hasAlarm('net-down-nowhere-to-go'))
+    return { cause: 'network', node, nets: netsDown };
   const result = facts.checks?.[node];
   const check = result?.fails ?? facts.priorities?.[node]?.serviceFails;
   if (check !== undefined || result?.passes === false || hasAlarm('check-failed-nowhere-to-go'))
@@ -150,6 +154,7 @@ export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   const broken = findBrokenProgram(local?.programs ?? []);
   if (broken) return { cause: 'program', node, program: broken.name };
   if (facts.provider === 'waiting') return { cause: 'provider', node };
+  if (addressesUp) return { cause: 'network', node, nets: netsDown, addressesUp };
   return reachability?.state === 'unreachable' ? { cause: 'unreachable', node, reachability } : null;
 }
 

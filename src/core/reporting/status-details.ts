@@ -21,6 +21,7 @@ export type Doubt =
   | 'other-software'
   | 'not-member'
   | 'quorum-elsewhere'
+  | 'other-network'
   | 'clients-answered';
 
 export type QuorumWaitCode =

@@ -87,7 +87,8 @@ export function serviceState(status: NodeStatus, pkg: PackageStatus): ServiceSta
 function verdictOf({ state, cause, isPlanned, doubt }: AvailabilityRecord): Pick<ServiceState, 'state' | 'severity'> {
   if (state !== 'down') return { state, severity: state === 'unknown' && cause !== 'maintenance' ? 'warning' : null };
   const severity = isPlanned ? null : 'critical';
-  return { state: doubt === null ? state : doubt === 'clients-answered' ? 'degraded' : 'unknown', severity };
+  if (doubt === null) return { state, severity };
+  return { state: doubt === 'clients-answered' || doubt === 'other-network' ? 'degraded' : 'unknown', severity };
 }
 
 function evidenceOfService({ node, checks, provider, reachability }: PackageStatus): string {
@@ -183,6 +184,7 @@ function faultOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Se
   return findServiceFault({
     node: node!,
     netsDown,
+    addressesUp: pkg.addressesUp,
     checks,
     priorities,
     reachability,

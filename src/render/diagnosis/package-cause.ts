@@ -203,7 +203,7 @@ function lockLiftedBy(request: ClusterRequest): Topic[] {
 function placementReasons({ pkg, service }: PackageContext): Reason[] {
   const { obstacle, node, netsDown } = pkg;
   const verdict: Reason[] = service.blockers ?? [
-    node !== null && netsDown !== undefined
+    node !== null && netsDown !== undefined && pkg.addressesUp === undefined
       ? { code: 'net-down', node, nets: netsDown }
       : { code: 'quoted', text: service.reason, ...(node !== null && service.cause !== 'operator' && { node }) },
   ];

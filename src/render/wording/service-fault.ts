@@ -6,6 +6,8 @@ export function describeServiceFault(fault: ServiceFault): string {
   const { node } = fault;
   switch (fault.cause) {
     case 'network':
+      if (fault.addressesUp)
+        return `it answers only on ${fault.addressesUp.join(', ')}, because network ${fault.nets.join(', ')} is down on ${node}`;
       return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
     case 'check':
       return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}${fault.isAnswering ? ', although clients get answers' : ''}`;

@@ -88,7 +88,7 @@ function findLoss(
 }
 
 /** Returns why no package at all can run on that node. Returns null if one can, or if that is not known yet. */
-export function whyNodeIsUnavailable({ nodes }: ClusterSnapshot, node: string): Reason | null {
+export function whyNodeIsUnavailable({ nodes }: Pick<ClusterSnapshot, 'nodes'>, node: string): Reason | null {
   const { health, leaving, isBeingShut, stores, answers } = nodes[node]!;
   if (health === 'left' || health === 'unheard' || health === 'lost') return { code: 'node-health', node, health };
   if (leaving) return { code: 'node-stopping', node };

@@ -7,7 +7,7 @@ import { countMove } from '../policies/damping.js';
 import * as membership from '../../membership/member.js';
 import type { NodeStatus, PackageStatus } from '../../status.js';
 import { assessAvailability, type AvailabilityFacts } from '../../reporting/availability.js';
-import type { Package } from '../../../config/cluster.js';
+import type { Cluster, Package } from '../../../config/cluster.js';
 import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { packageChecksStatus } from '../candidates/check-results.js';
 import { prerequisiteProblems } from '../candidates/prerequisites.js';
@@ -20,6 +20,7 @@ import type { ClusterSnapshot, PlacementStageContext } from '../state.js';
 import { isHeardByCoordinator, isPlacedOnSilentNode, observePackage, reportedPackageState } from './observation.js';
 import type { PlacementVerdict } from '../verdict.js';
 import { explainPlacementCause } from './wording.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
 
 /** A failover ends within this time, so a package that is not running for longer is reported. */
 const downAfterMs = ({ nodeTimeoutMs }: ClusterSnapshot): number => 2 * nodeTimeoutMs;
@@ -203,7 +204,6 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const barred = pkg.nodes.filter((other) => bansOf(snapshot, name, other)[0]?.cause === 'program-failed');
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
-    const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, pkg, node!, false) : [];
     const netsLossy = lossyNetsOf(snapshot, pkg, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
     const reachability = snapshot.reachability?.[name]?.finding;
     const moveFallback = membership.describeMoveFallback(context.env, context.membership, pkg);
@@ -225,7 +225,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...(isOnUnheardNode && { isOnUnheardNode, mayServe: 'heard-by-coordinator' as const }),
       ...(context.env.cluster.quorum === 'none' &&
         isPlacedOnSilentNode(snapshot, name) && { mayBeServedAlone: true as const }),
-      ...(netsDown.length > 0 && { netsDown }),
+      ...(state === 'running' && describeNetsDown(context.env.cluster, snapshot, pkg, node!)),
       ...(netsLossy.length > 0 && { netsLossy }),
       ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),
       ...(checks !== undefined && { checks }),
@@ -239,4 +239,19 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       reasons: membership.placementReasons(snapshot.document, name),
     };
   });
+}
+
+function describeNetsDown(
+  cluster: Cluster,
+  snapshot: ClusterSnapshot,
+  pkg: Package,
+  node: string,
+): Pick<PackageStatus, 'netsDown' | 'addressesUp'> {
+  const netsDown = clientNetsByPackage(cluster)[pkg.name]!.filter((net) => snapshot.nodes[node]?.nets[net] === false);
+  if (netsDown.length === 0) return {};
+  if (packageNetsDownOrUnknown(snapshot, pkg, node, false).length > 0) return { netsDown };
+  const addressesUp = pkg.resources.flatMap((it) =>
+    it.kind === 'address' && !netsDown.includes(it.net) ? it.address.address : [],
+  );
+  return { netsDown, addressesUp };
 }
