@@ -35,6 +35,7 @@ import { monotonicMs, WakeTimer } from './runtime/wake-timer.js';
 import type { ProbeInput } from '../../src/core/io/probe-io.js';
 import { ClientWatcher } from './clients/client-watcher.js';
 import { NetworkIo, type NetworkIoConfig } from './sockets/network-io.js';
+import { encodeHeartbeatFrame } from '../../src/core/wire/heartbeat-frame.js';
 
 export type DaemonHandledAction =
   | Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'store-leased' | 'exit' }>
@@ -283,7 +284,8 @@ export class LinuxDriver implements Driver {
     if (isAnyDescriptorReady()) this.#wire.packets.drainLinkLocal();
     const linkLocal = (nic: string): number => this.#wire.packets.linkLocalCount(nic);
     const counters = this.#wire.counters.read(linkLocal, this.#readings++ % TX_COUNTER_INTERVAL === 0);
-    this.#deliver({ kind: 'counters-read', counters });
+    const senders = this.#wire.senders.take();
+    this.#deliver({ kind: 'counters-read', counters, ...(senders && { senders }) });
   }
 
   #rearm(): void {
@@ -340,6 +342,8 @@ export class LinuxDriver implements Driver {
         return this.#wire.outbox.add(action.nic, action.bytes, action.until, action.timedAt);
       case 'receive-path-tests':
         return this.#wire.pathTests.listen(action.family, action.forMs);
+      case 'sample-senders':
+        return this.#wire.senders.request(action.nic);
       case 'send-echo':
         return this.#wire.echo.send(action.nic, action.target, action.id);
       case 'ping-from':
@@ -352,6 +356,7 @@ export class LinuxDriver implements Driver {
       case 'read-links':
         return this.#options.hands.post(action);
       case 'send-datagram':
+        if (action.mac) return this.#wire.outbox.add(action.nic, encodeHeartbeatFrame(action.mac, action.bytes));
         return this.#wire.datagrams.send(action.nic, action.from, action.to, action.bytes, action.confirms);
       case 'send-serial':
         return this.#serial ? this.#serial.send(action.bytes) : this.#drop('serial-nowhere');

@@ -1,5 +1,5 @@
 # The pair has the settings that `baton init` writes. The router is its only ping target, and is away while first the
-# standby and then the active node lose power. The client on the same switch is served all the same.
+# standby and then the active node lose power. The client on the same switch is still served.
 #
 #         client   router
 #           │        │

@@ -160,6 +160,8 @@ export type Action =
   | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms }
   /** Delivers the path tests' frames of this IP family as `frame-received`, from now until `forMs` have passed. */
   | { kind: 'receive-path-tests'; family: 4 | 6; forMs: Ms }
+  /** Has the next `counters-read` list source addresses of the IP and ARP frames that the NIC receives until then. */
+  | { kind: 'sample-senders'; nic: string }
   /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
   | { kind: 'send-echo'; nic: string; target: string; id?: number }
   /**
@@ -188,9 +190,17 @@ export type Action =
   /**
    * Sends a UDP datagram on that NIC, from that local address and the configured port to the same port on `to`.
    * `confirms` means that the destination was just confirmed to be reachable, so the kernel need not revalidate its MAC
-   * address (RFC 4861 section 7.3.1).
+   * address (RFC 4861 section 7.3.1). With `mac`, the bytes are sent from that MAC address in a heartbeat frame instead.
    */
-  | { kind: 'send-datagram'; nic: string; from: string; to: string; bytes: Uint8Array; confirms?: boolean }
+  | {
+      kind: 'send-datagram';
+      nic: string;
+      from: string;
+      to: string;
+      bytes: Uint8Array;
+      confirms?: boolean;
+      mac?: string;
+    }
   /** Sends one frame on the serial line. A frame that cannot be sent soon is dropped. */
   | { kind: 'send-serial'; bytes: Uint8Array }
   /**

@@ -363,8 +363,8 @@ export type Input =
    * differs from the last one sent. `blinked` means that carrier was lost and regained between two polls.
    */
   | { kind: 'carrier-changed'; nic: string; state: 'up' | 'down' | 'admin' | 'missing' | 'blinked' }
-  /** Reports the NIC counters, once per `poll` interval. */
-  | { kind: 'counters-read'; counters: NicCounters[] }
+  /** Reports the NIC counters, once per `poll` interval. `senders` has the results of `sample-senders`, by NIC. */
+  | { kind: 'counters-read'; counters: NicCounters[]; senders?: Record<string, string[]> }
   | LinksReadInput
   /**
    * Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP).

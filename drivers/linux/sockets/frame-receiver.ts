@@ -12,6 +12,7 @@ import type { NicRegistry } from '../interfaces/nics.js';
 import { PacketSocket } from './packet-socket.js';
 import type { BpfInstruction } from '../native/socket.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import { numberAt } from '../../../src/core/wire/octet.js';
 
 /** Classic BPF opcodes (linux/bpf_common.h). The loads use absolute offsets. */
 const LOAD_WORD = 0x20;
@@ -91,6 +92,8 @@ export class FrameReceiver {
   readonly #frames: PacketSocket[];
   readonly #linkLocal: PacketSocket[];
   readonly #linkLocalCounts = new Map<string, number>();
+  /** The first four bytes of the MAC address of each NIC's switch port. */
+  readonly #switchPrefixes = new Map<string, number>();
   readonly #drop: (reason: string) => void;
 
   /** `onFrame` receives its own copy of each frame. `onOverflow` is called when the kernel has dropped poll frames. */
@@ -128,7 +131,7 @@ export class FrameReceiver {
           // These frames are only counted, so the filter truncates them to the header. MSG_TRUNC reports that truncated
           // length, so a small buffer is enough.
           { etherType, frameBytes: 64, filter: LINK_LOCAL_FILTER, receiveBufferBytes: 1 << 16 },
-          (ifindex) => this.#countLinkLocal(ifindex),
+          (ifindex, bytes) => this.#countLinkLocal(ifindex, bytes),
           () => undefined,
         ),
     );
@@ -160,6 +163,11 @@ export class FrameReceiver {
     return this.#linkLocalCounts.get(nic) ?? 0;
   }
 
+  /** A switch takes the MAC addresses of its ports and of its management interface from one block. */
+  isFromOwnSwitch(nic: string, frame: Uint8Array): boolean {
+    return this.#switchPrefixes.get(nic) === sourcePrefix(frame);
+  }
+
   close(): void {
     for (const socket of [...this.#frames, ...this.#linkLocal]) socket.close();
   }
@@ -172,10 +180,16 @@ export class FrameReceiver {
     else this.#onFrame(nic, bytes.slice(), senderDelayMs + monotonicMs() - arrivedAt);
   }
 
-  #countLinkLocal(ifindex: number): void {
+  #countLinkLocal(ifindex: number, frame: Uint8Array): void {
     const nic = this.#nics.nameOf(ifindex);
-    if (nic !== undefined) this.#linkLocalCounts.set(nic, this.linkLocalCount(nic) + 1);
+    if (nic === undefined) return;
+    this.#linkLocalCounts.set(nic, this.linkLocalCount(nic) + 1);
+    this.#switchPrefixes.set(nic, sourcePrefix(frame));
   }
+}
+
+function sourcePrefix(frame: Uint8Array): number {
+  return numberAt(frame, 6, 4);
 }
 
 /**

@@ -14,6 +14,8 @@ import { FrameSender } from './frame-sender.js';
 import { FrameReceiver } from './frame-receiver.js';
 import { PathTestReceiver } from './path-test-receiver.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import { SenderSampler } from './sender-sampler.js';
+import { decodeHeartbeatFrame, NO_ADDRESS } from '../../../src/core/wire/heartbeat-frame.js';
 
 /** The socket and polling settings that come from the configuration file. */
 export interface NetworkIoConfig {
@@ -38,6 +40,7 @@ export class NetworkIo {
   readonly counters: CounterReader;
   readonly packets: FrameReceiver;
   readonly pathTests: PathTestReceiver;
+  readonly senders: SenderSampler;
   readonly outbox: FrameSender;
   readonly echo: IcmpEcho;
   readonly datagrams: HeartbeatSockets;
@@ -49,11 +52,16 @@ export class NetworkIo {
     this.packets = new FrameReceiver(
       nics,
       wiring.arp,
-      (nic, bytes, hostDelayMs) => take({ kind: 'frame-received', nic, bytes, ...(hostDelayMs && { hostDelayMs }) }),
+      (nic, bytes, hostDelayMs) => {
+        const heartbeat = decodeHeartbeatFrame(bytes);
+        if (heartbeat === null) take({ kind: 'frame-received', nic, bytes, ...(hostDelayMs && { hostDelayMs }) });
+        else take({ kind: 'datagram-received', nic, to: NO_ADDRESS, from: NO_ADDRESS, bytes: heartbeat });
+      },
       drop,
       () => take({ kind: 'receive-overflowed' }),
     );
     this.pathTests = new PathTestReceiver(nics, (nic, bytes) => take({ kind: 'frame-received', nic, bytes }), drop);
+    this.senders = new SenderSampler(nics, this.packets, drop);
     this.outbox = new FrameSender(nics, drop, monotonicMs);
     this.echo = new IcmpEcho(
       nics,
@@ -98,6 +106,7 @@ export class NetworkIo {
 
   close(): void {
     this.pathTests.close();
+    this.senders.close();
     for (const component of [this.packets, this.outbox, this.echo, this.datagrams, this.counters, this.carrier])
       component.close();
   }

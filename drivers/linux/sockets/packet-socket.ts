@@ -25,6 +25,10 @@ import { monotonicMs } from '../runtime/wake-timer.js';
 
 export interface PacketSocketOptions {
   etherType: number;
+  /** Restricts the socket to one NIC. */
+  ifindex?: number;
+  /** Whether frames for other hosts are delivered too. A switch floods those if it has not learned their destination. */
+  acceptsOtherHosts?: true;
   /** A classic BPF program that selects the frames to receive, and how many bytes of each. */
   filter?: readonly BpfInstruction[];
   /** The maximum frame length. Longer frames are dropped. */
@@ -48,11 +52,13 @@ export class PacketSocket {
   readonly #socket: NativeSocket;
   readonly #inbox: ReceiveBatch;
   readonly #overflow: OverflowDetector | undefined;
+  readonly #acceptsOtherHosts: boolean;
   readonly #onFrame: FrameHandler;
   readonly #drop: (reason: string) => void;
 
   /** `onFrame` receives each frame without a copy, so the bytes are valid only until it returns. */
   constructor(options: PacketSocketOptions, onFrame: FrameHandler, drop: (reason: string) => void) {
+    this.#acceptsOtherHosts = options.acceptsOtherHosts ?? false;
     this.#onFrame = onFrame;
     this.#drop = drop;
     // The socket is opened with protocol 0, which receives nothing, so that the filter is in place before the first
@@ -64,7 +70,7 @@ export class PacketSocket {
     setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
     this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
     this.#overflow = options.onOverflow && new OverflowDetector(this.#socket, options.onOverflow);
-    this.#socket.bind(packetAddress(0, options.etherType));
+    this.#socket.bind(packetAddress(options.ifindex ?? 0, options.etherType));
   }
 
   /** Starts receiving. `enter` is called before each batch of frames is delivered, and `leave` afterward. */
@@ -103,8 +109,8 @@ export class PacketSocket {
     this.#overflow?.check(result);
     for (let i = 0; i < result; i++) {
       const type = this.#inbox.packetType(i);
-      if (type === PACKET_TYPE.otherHost) this.#drop('frame-to-another-host');
-      else if (type > PACKET_TYPE.multicast) this.#drop('frame-of-our-own');
+      if (type === PACKET_TYPE.otherHost && !this.#acceptsOtherHosts) this.#drop('frame-to-another-host');
+      else if (type > PACKET_TYPE.otherHost) this.#drop('frame-of-our-own');
       else if (this.#inbox.isTruncated(i)) this.#drop('frame-too-long');
       else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i), readAt - this.#inbox.ageMs(i));
     }

@@ -39,6 +39,8 @@ import type { SerialPort } from '../network/serial-wire.js';
 import type { Datagram, PacketTrace } from '../wire.js';
 import { ResultBatcher } from '../../agent/result-batcher.js';
 import { batchIntervalMs } from '../../../src/core/base/batching.js';
+import { NO_ADDRESS } from '../../../src/core/wire/heartbeat-frame.js';
+import { POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
 
 /** The delay between a change in the kernel and the arrival of its netlink message in the engine. */
 const OBSERVE_MS = { from: 0.2, to: 1.5 };
@@ -252,8 +254,11 @@ export class SimulatorDriver implements Driver {
     for (let at = 0; at < actions.length; at++) {
       if (this.#closed) return;
       const action = actions[at] as Action | HandshakeWatch;
-      // A pause before `watch-clients` would add no case, and would change the run of every known seed.
-      const stopMs = pauseMs === undefined || action.kind === 'watch-clients' ? 0 : pauseMs('effect');
+      // A pause before these actions would add no case, and would change the run of every known seed.
+      const stopMs =
+        pauseMs === undefined || action.kind === 'watch-clients' || action.kind === 'sample-senders'
+          ? 0
+          : pauseMs('effect');
       if (stopMs > 0) this.freezeFor(stopMs);
       if (this.frozen) {
         this.#pendingActions.push(...actions.slice(at));
@@ -267,6 +272,11 @@ export class SimulatorDriver implements Driver {
         case 'receive-path-tests':
           this.#pathTestsUntil.set(PATH_TEST_IP[action.family].etherType, this.now() + action.forMs);
           break;
+        case 'sample-senders': {
+          const { sampledSenders } = this.#options.host;
+          if (!sampledSenders.has(action.nic)) sampledSenders.set(action.nic, new Set());
+          break;
+        }
         case 'send-echo':
           this.#echo(action);
           break;
@@ -510,7 +520,14 @@ export class SimulatorDriver implements Driver {
       const nic = this.#options.host.nics.get(name);
       if (nic) counters.push({ nic: name, rxPackets: nic.shown.rx, txPackets: nic.shown.tx, rxLinkLocal: 0 });
     }
-    this.#deliver({ kind: 'counters-read', counters });
+    const { sampledSenders } = this.#options.host;
+    const samples = [...sampledSenders].map(([nic, senders]) => [nic, [...senders]] as [string, string[]]);
+    sampledSenders.clear();
+    this.#deliver({
+      kind: 'counters-read',
+      counters,
+      ...(samples.length > 0 && { senders: Object.fromEntries(samples) }),
+    });
   }
 
   #frame(nic: string, bytes: Uint8Array): void {
@@ -532,14 +549,16 @@ export class SimulatorDriver implements Driver {
       return;
     }
     const bound = wiring.listens.has(destination) && host.nics.get(nic)?.has(destination) === true;
-    if (!bound || !(content instanceof Uint8Array)) return;
+    if (!(bound || destination === NO_ADDRESS) || !(content instanceof Uint8Array)) return;
     this.#deliver({ kind: 'datagram-received', nic, to: destination, from: source, bytes: content });
   }
 
-  #send({ nic, from, to, bytes, confirms }: Extract<Action, { kind: 'send-datagram' }>): void {
+  #send({ nic, from, to, bytes, confirms, mac }: Extract<Action, { kind: 'send-datagram' }>): void {
     const { host, wiring } = this.#options;
     const datagram = { family: ipFamily(to), source: from, destination: to, port: wiring.port, content: bytes };
-    host.sendDatagram(nic, datagram, confirms);
+    if (mac === undefined) return host.sendDatagram(nic, datagram, confirms);
+    const header = { destination: POLL_MULTICAST_MAC, source: mac, etherType: ETHERTYPE_POLL };
+    host.nics.get(nic)?.transmit({ ...header, bytes: new Uint8Array(), datagram });
   }
 
   #writeGate(action: Extract<Action, { kind: 'write-gate' }>): void {

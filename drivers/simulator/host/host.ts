@@ -2,8 +2,8 @@
  * Simulates a host: its NICs and the kernel's handling of addresses, routes and neighbors. Like Linux, it answers for
  * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
-import { ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
 import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
+import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import type { Ms } from '../../../src/core/input.js';
 import { setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import { Cable, type CableEnd } from '../network/cable.js';
@@ -21,12 +21,15 @@ import { SimulatedSockets } from '../kernel/sockets.js';
 import { Sysctls } from '../kernel/sysctls.js';
 import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from '../wire.js';
 import { SimulatedWatchdog } from './watchdog.js';
+import { readSenderAddress } from '../../../src/core/wire/sender-address.js';
 
 /** A rule of the host's own firewall. It returns true to drop the packet. */
 export type PacketFilter = (packet: Packet, hook: 'input' | 'output') => boolean;
 
 export class Host {
   readonly sim: SimulationEnvironment;
+  /** The source addresses that have arrived on each NIC for which the daemon has requested `sample-senders`. */
+  readonly sampledSenders = new Map<string, Set<string>>();
   readonly name: string;
   readonly random: Random;
   readonly nics = new Map<string, Nic>();
@@ -272,6 +275,10 @@ export class Host {
   }
 
   receive(nic: Nic, frame: Frame): void {
+    if (frame.datagram && frame.etherType === ETHERTYPE_POLL) return this.onUdp(nic.name, frame.datagram);
+    const senders = this.sampledSenders.get(nic.name);
+    const sender = senders && ((frame.datagram ?? frame.packet)?.source ?? readSenderAddress(frame.bytes));
+    if (sender) senders.add(sender);
     const payload = this.forward && (frame.datagram ?? frame.packet);
     if (payload && !this.owns(payload.destination)) {
       if (frame.destination === nic.mac) this.forward?.(frame);
@@ -458,4 +465,3 @@ export class Host {
 /** This stands for the TTL, which ends a routing loop. */
 const FORWARDS_MAX = 16;
 const NOTHING = new Uint8Array(0);
-const ETHERTYPE_IPV4 = 0x0800;

@@ -2,7 +2,7 @@
  * The entry point of the health stage, which determines the health of this node's NICs and of every other node.
  *
  *   host-observed, carrier-changed ─▶ link ────────────────────┐
- *   counters-read ─▶ counter                                   ▼
+ *   counters-read ─▶ counter, other hosts                      ▼
  *   frame-received ─▶ session ─▶ connectivity ─▶ evaluation ─▶ verdict ─▶ flap, readiness, poller
  *                        └▶ cabling                  ▲
  *   echo-answered, probe replies ─▶ target ──────────┘
@@ -118,6 +118,7 @@ export {
   sendToPeer,
   type PeerView,
 } from './heartbeats/peer-messaging.js';
+import { handleSampledSenders } from './interfaces/other-hosts.js';
 export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /**
@@ -195,6 +196,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     }
     case 'counters-read':
       updateCounters(context, input.counters, env.cluster.timing.pollMs);
+      handleSampledSenders(context, input.senders);
       return;
     case 'links-read':
       handleLinksRead(context, input);

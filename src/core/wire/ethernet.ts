@@ -1,6 +1,7 @@
 /** Encodes and decodes Ethernet II frames (IEEE 802.3 clause 3.2), without the preamble and FCS. */
 import { isMulticastMac, readMac, writeMac } from './mac.js';
 
+export const ETHERTYPE_IPV4 = 0x0800;
 export const ETHERTYPE_ARP = 0x0806;
 export const ETHERTYPE_IPV6 = 0x86dd;
 /** The EtherType of baton's poll frames, which is Local Experimental EtherType 1 (IEEE 802-2014, 9.2.3). */

@@ -11,12 +11,15 @@
  *   2  rows: count 1, each member 2 · target 1 · loss 2 · count 1, each member 2 · agoMs 2
  *
  * A member is the index of a NIC among all NICs of the network.
+ *
+ * The report that a NIC without polls has heard another host is: index of the network 2 · agoMs 2.
  */
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
 
 export const PING_TARGET_REPORT_PART_KIND = 2;
 export const CONNECTIVITY_PART_KIND = 3;
+export const HOST_HEARD_PART_KIND = 15;
 
 /** The maximum number of networks in one ping target report. Further networks are reported in the following heartbeats. */
 export const MAX_NETS_PER_REPORT = 50;
@@ -62,6 +65,17 @@ export function decodePingTargetReport(bytes: Uint8Array): PingTargetReport | nu
   const agoMs: number[] = [];
   for (let at = 2; at < bytes.length; at += 2) agoMs.push(numberAt(bytes, at, 2));
   return { first: numberAt(bytes, 0, 2), agoMs };
+}
+
+export function encodeHostHeard(net: number, agoMs: number): HeartbeatPart {
+  const bytes = new Uint8Array(4);
+  putNumber(bytes, putNumber(bytes, 0, net, 2), clampAge(agoMs), 2);
+  return { kind: HOST_HEARD_PART_KIND, bytes };
+}
+
+/** Returns null if the report is malformed. */
+export function decodeHostHeard(bytes: Uint8Array): { net: number; agoMs: number } | null {
+  return bytes.length === 4 ? { net: numberAt(bytes, 0, 2), agoMs: numberAt(bytes, 2, 2) } : null;
 }
 
 /**

@@ -9,6 +9,7 @@ import { emptyReplayWindow, isReplayed, markReceived } from '../../core/health/s
 import type { Node } from '../../core/node.js';
 import type { Cipher } from '../../core/wire/crypto.js';
 import { channelName, openDatagram, sealDatagram, type DaemonRun, type DatagramFormat } from './peer-datagram.js';
+import { NO_ADDRESS } from '../../core/wire/heartbeat-frame.js';
 
 export interface OutgoingDatagram {
   nic: string;
@@ -57,7 +58,7 @@ export class PeerChannel<Message> {
       const isThere = peer.health === 'alive' || peer.health === 'suspect';
       const abilities = membership.peers[node]?.abilities;
       if (!isThere || !incarnation || !abilities || !this.#format.isUnderstoodBy(abilities)) return [];
-      const paths = peer.paths.map((key) => health.paths[key]!).filter((it) => it.usable && it.kind !== 'serial');
+      const paths = peer.paths.map((key) => health.paths[key]!).filter((it) => it.usable && it.from !== NO_ADDRESS);
       const path =
         paths.find((it) => it.state === 'up' && isActiveHeartbeatPath(peer, it)) ??
         paths.sort((a, b) => b.heardAt - a.heardAt)[0];

@@ -42,6 +42,7 @@ export function suppressActionsInShadowMode(
         return [action];
       case 'send-frame':
       case 'receive-path-tests':
+      case 'sample-senders':
       case 'send-echo':
       case 'ping-from':
       case 'watch-clients':

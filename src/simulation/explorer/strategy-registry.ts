@@ -16,6 +16,7 @@ import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
 import { LINK_STATE_STRATEGIES } from './aim/links.js';
 import { LOSSY_LINK_STRATEGIES } from './aim/lossy-links.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
+import { NO_TARGET_STRATEGIES } from './aim/no-targets.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROCEDURE_STRATEGIES } from './aim/procedures.js';
@@ -58,6 +59,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...FILES_LEFT_STRATEGIES,
   ...SERVICE_PORT_STRATEGIES,
   ...FAULTY_PATH_STRATEGIES,
+  ...NO_TARGET_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -357,6 +357,7 @@ export class TakeoverBench {
       case 'receive-path-tests':
       case 'read-links':
       case 'ping-from':
+      case 'sample-senders':
       case 'watch-clients':
         return;
     }

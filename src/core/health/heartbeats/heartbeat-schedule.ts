@@ -1,5 +1,4 @@
 /** Schedules this node's heartbeats and the peer evaluations that run with them. */
-import { unpackNicHealth } from '../../wire/nic-report.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { sendPeriodicHeartbeat } from './heartbeat-sender.js';
@@ -9,7 +8,7 @@ import { markSilentPeerSuspectOrLost, nextPeerSilenceTimeoutAt } from './peer.js
 import { publicHeartbeatFallbackDueAt, fallBackToPublicPathsIfDue } from './reroute.js';
 import { updateBlockedHeartbeatAlarm } from './sign-of-life.js';
 import { updateHeartbeatMismatchAlarms } from '../sessions/foreign-heartbeats.js';
-import { FAR_FUTURE, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState } from './peer-state.js';
 
 /**
@@ -84,17 +83,4 @@ export function extendPeerTimeoutsAfterStall({ state, now }: HealthContextWithou
       if (path.state === 'up') path.echoedAt = later(path.echoedAt);
     }
   }
-}
-
-/** Returns whether the peer last reported at least one NIC on the network that is not down, or null if that is unknown. */
-export function isPeerNetUp(state: HealthState, node: string, net: string): boolean | null {
-  const peer = state.peers[node];
-  let unknown = true;
-  for (const index of peer?.nets[net] ?? []) {
-    const packed = peer!.nics[index] ?? -1;
-    unknown = packed < 0;
-    if (unknown) break;
-    if (unpackNicHealth(packed) !== 'down') return true;
-  }
-  return unknown ? null : false;
 }

@@ -30,6 +30,7 @@ import { buildLinkReports } from './link-report.js';
 import { batchIntervalMs } from '../../base/batching.js';
 import { buildCheckReports } from '../checks/check.js';
 import { buildCheckOnsets } from '../checks/check-onset.js';
+import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 
 /**
  * Selects the paths on which a heartbeat is sent. `carrying` means the paths that currently carry all heartbeats, and
@@ -204,7 +205,7 @@ function channelOver(env: NodeEnvironment, path: HeartbeatPathState): { channel:
 
 /** Encrypts and sends a heartbeat on one path. `plain` is the encoded body, into which this path's echo is written. */
 function sendOver(
-  { env, now, out }: HealthContext,
+  { env, state, now, out }: HealthContext,
   peer: PeerState,
   path: HeartbeatPathState,
   heartbeat: Heartbeat,
@@ -215,7 +216,12 @@ function sendOver(
   const { channel, text } = channelOver(env, path);
   const bytes = encryptHeartbeat(channel, text, peer.sequence, plain, env.cipher, key);
   const { nic, from, to } = path;
-  out.push({ kind: 'send-datagram', nic, from, to, bytes, confirms: shouldConfirmNeighbor(path, now) });
+  if (from !== NO_ADDRESS) {
+    out.push({ kind: 'send-datagram', nic, from, to, bytes, confirms: shouldConfirmNeighbor(path, now) });
+    return;
+  }
+  const poller = env.host[state.nets[state.nics[nic]!.net]!.poller];
+  if (poller) out.push({ kind: 'send-datagram', nic: poller.nic, from, to, bytes, mac: poller.mac });
 }
 
 /**

@@ -13,7 +13,10 @@ import type { HeartbeatPart } from '../../wire/part.js';
 import type { ConnectivityRow, PingTargetState } from '../../wire/poll-content.js';
 import {
   decodeConnectivityReport,
+  decodeHostHeard,
   decodePingTargetReport,
+  encodeHostHeard,
+  HOST_HEARD_PART_KIND,
   encodeConnectivityReport,
   encodePingTargetReport,
   MAX_ENTRIES_PER_REPORT,
@@ -33,6 +36,7 @@ import { configuredNicNames } from '../interfaces/nic-index.js';
 import { countDroppedInput, NEVER, nicKey, type HealthState, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState } from './peer-state.js';
 import type { NetState } from '../interfaces/nic-state.js';
+import { recentHostHeardAt, recordHostHeardElsewhere } from '../interfaces/other-hosts.js';
 
 const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'silent'];
 
@@ -49,6 +53,13 @@ export function buildLinkReports(context: HealthContextWithoutActions, sequence:
   // The frames that waited during a stall look new. A peer that has yet to receive this node's next poll frame would
   // conclude that everyone else hears their senders, and call its own NIC deaf.
   if (now - (state.resumedAt ?? NEVER) < env.cluster.timing.pollMs) return parts;
+  for (const name in state.nics) {
+    const nic = state.nics[name]!;
+    const heardAt = recentHostHeardAt(context, nic);
+    if (heardAt === null) continue;
+    const net = env.cluster.nets.findIndex((it) => it.name === nic.net);
+    parts.push(encodeHostHeard(net, now - heardAt));
+  }
   const inFull: NetState[] = [];
   for (const name in state.nets)
     if (state.nets[name]!.polling === 'full' && !bridgedNetConfig(env, name).routed) inFull.push(state.nets[name]!);
@@ -127,7 +138,7 @@ function rowInTurn(rows: ConnectivityReportRow[], turn: number): ConnectivityRep
   return { ...row, heard: heard.slice(from, from + MAX_ENTRIES_PER_REPORT) };
 }
 
-/** Handles a NIC, ping target or connectivity report from a peer. Other kinds of part are ignored. */
+/** Handles one of these reports from a peer. Other kinds of part are ignored. */
 export function handleLinkReport(context: HealthContextWithoutActions, peer: PeerState, part: HeartbeatPart): void {
   const { state } = context;
   switch (part.kind) {
@@ -135,12 +146,22 @@ export function handleLinkReport(context: HealthContextWithoutActions, peer: Pee
       return handleNicReport(state, peer, part.bytes);
     case PING_TARGET_REPORT_PART_KIND:
       return handleTargetReport(context, peer, part.bytes);
+    case HOST_HEARD_PART_KIND:
+      return handleHostHeard(context, part.bytes);
     case CONNECTIVITY_PART_KIND: {
       const decoded = decodeConnectivityReport(part.bytes);
       if (decoded === null) countDroppedInput(state, 'heartbeat-malformed');
       else handleConnectivityReport(context, peer, decoded);
     }
   }
+}
+
+function handleHostHeard(context: HealthContextWithoutActions, bytes: Uint8Array): void {
+  const { env, state, now } = context;
+  const report = decodeHostHeard(bytes);
+  if (report === null) return countDroppedInput(state, 'heartbeat-malformed');
+  const net = state.nets[env.cluster.nets[report.net]?.name ?? ''];
+  if (net !== undefined) recordHostHeardElsewhere(context, net, now - report.agoMs);
 }
 
 function handleNicReport(state: HealthState, peer: PeerState, bytes: Uint8Array): void {

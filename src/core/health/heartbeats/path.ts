@@ -1,7 +1,7 @@
 /**
- * Tracks the heartbeat paths to each peer. There is one for every heartbeat network on which both nodes have a
- * configured address, and one for the serial line between two nodes. A network path uses only the NIC that currently
- * has this node's address, so nothing is sent on it while that NIC has no carrier.
+ * Tracks the heartbeat paths to each peer. There is one for every heartbeat network that both nodes are on, and one for
+ * the serial line between two nodes. A network path uses only the NIC that currently has this node's address, so nothing
+ * is sent on it while that NIC has no carrier. A path without addresses carries frames from the polling NIC.
  */
 import type { Cause } from '../../reporting/cause.js';
 import type { ClusterNode } from '../../../config/cluster.js';
@@ -17,6 +17,7 @@ import { receivesPollFrames } from './sign-of-life.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { PathFailure } from '../../reporting/alarm.js';
+import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 
 /**
  * The number of heartbeat intervals between two test heartbeats on a public network path that is not currently carrying
@@ -43,7 +44,7 @@ export function initialHeartbeatPaths(env: NodeEnvironment, now: Ms): Record<str
   for (const node of env.cluster.nodes) {
     if (node.name === env.self.name) continue;
     for (const { name, heartbeat } of env.cluster.nets) {
-      const pair = heartbeat === undefined ? null : addressesOn(env.self, node, name);
+      const pair = heartbeat === undefined ? null : addressesOn(env, node, name);
       if (heartbeat !== undefined && pair !== null)
         paths[heartbeatPathKey(node.name, name)] = initialPath(node.name, name, heartbeat, pair, now);
     }
@@ -52,7 +53,7 @@ export function initialHeartbeatPaths(env: NodeEnvironment, now: Ms): Record<str
         node.name,
         SERIAL_NET_NAME,
         'serial',
-        ['', ''],
+        [NO_ADDRESS, NO_ADDRESS],
         now,
       );
   }
@@ -89,11 +90,13 @@ function initialPath(
  * Returns each node's first address on the network, in the first address family that both have. Both ends choose the
  * same pair.
  */
-function addressesOn(own: ClusterNode, other: ClusterNode, net: string): [string, string] | null {
+function addressesOn({ cluster, self }: NodeEnvironment, other: ClusterNode, net: string): [string, string] | null {
+  const ends = [self, other].flatMap(({ nets }) => nets.filter((part) => part.net === net));
+  if (ends.length < 2) return null;
+  if (ends.some(({ addresses }) => addresses.length === 0) && !isRoutedNet(cluster, net))
+    return [NO_ADDRESS, NO_ADDRESS];
   for (const family of [4, 6]) {
-    const [from, to] = [own, other].map((node) =>
-      node.nets.find((part) => part.net === net)?.addresses.find((address) => address.family === family),
-    );
+    const [from, to] = ends.map(({ addresses }) => addresses.find((address) => address.family === family));
     if (from !== undefined && to !== undefined) return [from.address, to.address];
   }
   return null;
@@ -127,8 +130,10 @@ export function updateHeartbeatPathInterfaces(context: HealthContext): void {
  * carrier is chosen.
  */
 function nicWithSourceAddress({ env, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
+  const net = state.nets[bridgedNetName(env, path.net)];
+  if (path.from === NO_ADDRESS) return net?.poller ?? '';
   let found = '';
-  for (const nic of state.nets[bridgedNetName(env, path.net)]?.nics ?? []) {
+  for (const nic of net?.nics ?? []) {
     const has = env.host[nic]?.addresses.some(({ local }) => local === path.from) === true;
     if (has && (found === '' || state.nics[nic]!.link === 'up')) found = nic;
   }

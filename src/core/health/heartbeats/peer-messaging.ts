@@ -10,8 +10,9 @@ import {
   sendHeartbeat,
   sendHeartbeatWithParts,
 } from './heartbeat-sender.js';
-import { isPeerNetUp, updateHeartbeatDeadlineForPeer, updatePeerHealthAndAlarms } from './heartbeat-schedule.js';
+import { updateHeartbeatDeadlineForPeer, updatePeerHealthAndAlarms } from './heartbeat-schedule.js';
 import { countDroppedInput, NEVER, type HealthState } from '../state.js';
+import { isPeerNetUp } from '../interfaces/nic-index.js';
 
 /** The recurring parts that a stage other than membership owns. */
 const SEPARATE_PARTS = [

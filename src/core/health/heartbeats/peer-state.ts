@@ -101,7 +101,7 @@ export interface HeartbeatPathState {
   peer: string;
   net: string;
   kind: 'private' | 'public' | 'serial';
-  /** The local address and the peer's address, of the same family. Both are '' for a serial line. */
+  /** The local address and the peer's address, of the same family. Both are `NO_ADDRESS` on a path without IP. */
   from: string;
   to: string;
   /** The local NIC that currently has the address. It is '' if no NIC has it, and for a serial line. */

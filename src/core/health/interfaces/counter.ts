@@ -48,7 +48,7 @@ function resetCounterLag(nic: NicState): void {
   delete nic.uncountedSince;
 }
 
-function counterLagMs({ countPauseMs }: NicState): Ms {
+export function counterLagMs({ countPauseMs }: NicState): Ms {
   return countPauseMs ?? 0;
 }
 

@@ -14,6 +14,8 @@ export interface NicEvidence {
   target: PingTargetEvidence;
   /** Whether the NIC has received a poll frame since its carrier last came up. */
   proven: boolean;
+  /** Whether the NIC receives nothing, although another one receives the subnet's hosts (`other-hosts.ts`). */
+  missesHosts?: boolean;
   /** Whether a whole window has passed, so that silence counts as evidence. */
   wholeWindow: boolean;
 }
@@ -71,6 +73,7 @@ function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachabili
   if (evidence.target === 'unreachable') return 'unreachable';
   if (evidence.target === 'undecided') return 'undecided';
   if (reachability.heardBy.length > 0) return 'one-way';
+  if (evidence.missesHosts) return 'silent';
   return evidence.proven ? 'isolated' : 'unproven';
 }
 

@@ -77,6 +77,7 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       hearing,
       target: pingTargetEvidence(context, net, nic),
       proven: nic.proven,
+      missesHosts: now >= (nic.missedHost?.provenAt ?? Infinity),
       wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(env),
     };
     isUnsettled ||=

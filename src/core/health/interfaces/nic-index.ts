@@ -4,6 +4,8 @@
  */
 import type { ClusterNode } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
+import { unpackNicHealth } from '../../wire/nic-report.js';
+import type { HealthState } from '../state.js';
 
 /** Returns a node's NICs without duplicates, which arise when a standby serves several networks. */
 export const configuredNicNames = memoizeByObject((node: ClusterNode): readonly string[] => [
@@ -16,4 +18,17 @@ export const configuredNicNames = memoizeByObject((node: ClusterNode): readonly 
  */
 export function hasConfiguredNic(node: ClusterNode, nic: string): boolean {
   return configuredNicNames(node).includes(nic);
+}
+
+/** Returns whether the peer last reported at least one NIC on the network that is not down, or null if that is unknown. */
+export function isPeerNetUp(state: HealthState, node: string, net: string): boolean | null {
+  const peer = state.peers[node];
+  let unknown = true;
+  for (const index of peer?.nets[net] ?? []) {
+    const packed = peer!.nics[index] ?? -1;
+    unknown = packed < 0;
+    if (unknown) break;
+    if (unpackNicHealth(packed) !== 'down') return true;
+  }
+  return unknown ? null : false;
 }

@@ -155,6 +155,10 @@ export interface NicState {
   countPauseMs?: Ms;
   /** The time since which frames have been received without the receive counter rising. */
   uncountedSince?: Ms;
+  /** The last time at which the NIC, while it missed its polls, received a frame from a host outside the cluster. */
+  hostHeardAt?: Ms;
+  /** Set if another NIC heard such a host while this one received nothing. From `provenAt` on, it counts as cut off. */
+  missedHost?: { heardAt: Ms; provenAt: Ms };
   /** The times at which the NIC went down within `flapWindow`. */
   downs: Ms[];
   verdict: NicHealthVerdict;

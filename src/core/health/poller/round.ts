@@ -25,6 +25,7 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { setNicVerdict } from '../interfaces/verdict.js';
 import { updateDefaultRouteAlarms } from '../routes/default-route.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
+import { sampleSendersIfUseful } from '../interfaces/other-hosts.js';
 
 /** Updates everything that depends on the verdicts of the network's NICs. */
 export function handleNicHealthChange(context: HealthContext, net: NetState): void {
@@ -98,6 +99,7 @@ function handleMissedPolls(context: HealthContext, net: NetState, misses: Missed
   const { pollMs } = env.cluster.timing;
   const receivesNothing = (nic: NicState): boolean => now - nic.heardAnyAt >= pollMs + pollGraceMs(env) / 2;
   for (const { nic, of } of misses) {
+    sampleSendersIfUseful(context, nic);
     const sibling = Object.values(state.nics).find(({ key }) => key === of);
     // Suspect the receiving NIC if it receives nothing at all. If it still receives other senders, suspect the silent
     // sender instead.

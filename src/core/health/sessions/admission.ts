@@ -67,6 +67,7 @@ import { handleLinkReport } from '../heartbeats/link-report.js';
 import { handleLossyNetsReport } from '../quality/lossy-nets.js';
 import { noteLostHeartbeats } from '../quality/rate.js';
 import { handleProbePart } from '../quality/receiver.js';
+import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 
 export type DatagramInput = Extract<Input, { kind: 'datagram-received' }>;
 
@@ -74,10 +75,12 @@ export function handleDatagram(context: HealthContext, datagram: DatagramInput):
   const { env, state, now } = context;
   const { bytes } = datagram;
   const bad = validateHeartbeatPrefix(bytes, state.clusterTag);
-  if (bad === 'heartbeat-other-cluster') state.otherClusterAt = now;
+  // Heartbeat frames reach every NIC on the network, including those of other nodes and clusters.
+  const isFrame = datagram.from === NO_ADDRESS;
+  if (bad === 'heartbeat-other-cluster' && !isFrame) state.otherClusterAt = now;
   if (bad !== null) return countDroppedInput(state, bad);
   const path = findPath(context, datagram);
-  if (typeof path === 'string') return countDroppedInput(state, path);
+  if (typeof path === 'string') return isFrame ? undefined : countDroppedInput(state, path);
   const peer = state.peers[path.peer]!;
   const misnamed = validateHeartbeatNames(bytes, peer.node, env.self.name, path.net);
   if (misnamed !== null) return countDroppedInput(state, misnamed);
@@ -85,7 +88,7 @@ export function handleDatagram(context: HealthContext, datagram: DatagramInput):
   const incarnation = readHeartbeatIncarnation(bytes, accepted);
   const isPresent = accepted === incarnation;
   if (isPresent && isReplayed(path.seen, readHeartbeatSequence(bytes)))
-    return countDroppedInput(state, 'heartbeat-replayed');
+    return countDroppedInput(state, isFrame ? 'heartbeat-duplicate' : 'heartbeat-replayed');
   const { sealedWith } = peer;
   const heartbeat = decryptFromPeer(context, peer, path, incarnation, bytes);
   if (isReplacedPeerIncarnation(state, peer.node, incarnation) && !isRetiredSenderAlive(context, peer, heartbeat)) {
@@ -145,7 +148,7 @@ export function handleSerialFrame(context: HealthContext, bytes: Uint8Array): vo
 /** Finds the heartbeat path for a datagram. The NIC's network and both IP addresses must match the configuration. */
 function findPath(
   { env, state }: HealthContextWithoutActions,
-  { nic, to, from }: DatagramInput,
+  { nic, to, from, bytes }: DatagramInput,
 ): HeartbeatPathState | HealthInputDropReason {
   const net = state.nics[nic]?.net;
   if (net === undefined) return 'heartbeat-unknown-nic';
@@ -153,6 +156,7 @@ function findPath(
   for (const key in state.paths) {
     const path = state.paths[key]!;
     if (path.to !== from) continue;
+    if (from === NO_ADDRESS && validateHeartbeatNames(bytes, path.peer, env.self.name, path.net) !== null) continue;
     if (path.from === to && bridgedNetName(env, path.net) === net) return path;
     known = true;
   }

@@ -18,6 +18,7 @@ import type { PollFrame } from '../../wire/poll-content.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { NEVER, nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
+import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 
 /** A clone counts as gone after this many heartbeat intervals of silence. */
 const GONE_AFTER = 15;
@@ -115,10 +116,10 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
  */
 function defend({ env, state, out }: HealthContext): void {
   const announced = new Set<string>();
-  for (const { kind, net, nic, from, usable } of Object.values(state.paths)) {
+  for (const { net, nic, from, usable } of Object.values(state.paths)) {
     if (isRoutedNet(env.cluster, net)) continue;
     const mac = env.host[nic]?.mac;
-    if (kind === 'serial' || !usable || mac === undefined || announced.has(from)) continue;
+    if (from === NO_ADDRESS || !usable || mac === undefined || announced.has(from)) continue;
     announced.add(from);
     const bytes = ipFamily(from) === 4 ? gratuitousArpRequest(mac, from) : unsolicitedAdvertisement(mac, from, false);
     out.push({ kind: 'send-frame', nic, bytes });

@@ -154,8 +154,8 @@ function shouldLeadAlone(context: MembershipContextWithoutActions, health: Healt
 /**
  * Returns whether this node should leave the lead to a peer whose poll frames arrive although its heartbeats are
  * blocked. Otherwise both would serve. A newcomer yields to a node that serves (rule O9), and with `onTargetLoss: keep`
- * so does any node that serves nothing. The current coordinator continues if both nodes know which one that is, and otherwise the first configured node leads. This node does not
- * yield to a peer that cannot serve all of its packages.
+ * so does any node that serves nothing. The current coordinator continues if both nodes know which one that is, and
+ * otherwise the first configured node leads. This node does not yield to a peer that cannot serve all of its packages.
  */
 function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { env, state, now } = context;

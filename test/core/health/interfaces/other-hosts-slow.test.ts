@@ -1,0 +1,129 @@
+/** Tests a gateway pair, which has no ping target on its LAN and no addresses of its own on its WAN. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import { arpRequest } from '../../../../src/core/wire/arp.js';
+import { serviceStates } from '../../../../src/render/alarm/service-state.js';
+import { loadScenario } from '../../../../src/simulation/load.js';
+
+const silent = (nic: string) => `drop both ${nic}`;
+const heal = (fault: string) => `-${fault}`;
+const ALPHA = silent('alpha.eth0');
+const BETA = silent('beta.eth0');
+const QUIET = [silent('client.eth0'), silent('printer.eth0')];
+const NO_UPLINKS = ['cut alpha.eth1', 'cut beta.eth1'];
+
+async function start(name = 'gateway-silent-port', keys: object = {}) {
+  const lab = new SimulatorLab();
+  onTestFinished(() => lab.destroy());
+  const scenario = structuredClone(loadScenario(name));
+  Object.assign(scenario.cluster, keys);
+  await lab.build(scenario);
+  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
+  lab.begin();
+  /** Plays the faults and the waits in seconds, and returns the nodes on which the package started. */
+  const play = async (...steps: (string | number)[]) => {
+    const since = lab.now();
+    for (const step of steps) {
+      if (typeof step === 'number') await lab.runUntil(lab.now() + 1000 * step);
+      else if (step.startsWith('-')) await lab.clearFault(parseFault(step.slice(1)));
+      else await lab.injectFault(parseFault(step));
+    }
+    const starts = lab.journal().filter(({ event, at, to }) => event === 'package' && at >= since && to === 'running');
+    return starts.map(({ node }) => node);
+  };
+  /** Lets the interface receive an ARP request from that address twice a second, whatever its cable does. */
+  const chatter = (node: string, nic: string, sender: string) => {
+    const host = lab.network.hosts.get(node)!;
+    const source = '02:00:00:00:00:99';
+    const bytes = arpRequest(source, sender, '10.77.0.99');
+    host.nics.get(nic)!.receive({ destination: 'ff:ff:ff:ff:ff:ff', source, etherType: 0x0806, bytes }, 1);
+    host.sim.clock.after(500, () => chatter(node, nic, sender));
+  };
+  await play(4);
+  return { lab, play, chatter, status: (node: string) => lab.network.daemons.get(node)!.status()! };
+}
+
+test.each([
+  ['a silent port', [ALPHA, 3]],
+  ['a pulled cable', ['cut alpha.eth0', 2]],
+  ['a port that stays silent after a reboot of the switch', ['switch-mute lan', ALPHA, 5, heal('switch-mute lan'), 3]],
+  ['a port that fell silent while the standby was off', ['power-off beta', 3, ALPHA, 3, heal('power-off beta'), 35]],
+  ['a silent port, which a restart does not repair', [ALPHA, 3, 'restart alpha', 20]],
+])('the package leaves %s', async (_, steps) => {
+  const { play } = await start();
+  expect(await play(...steps)).toEqual(['beta']);
+});
+
+test.each([
+  ['a quiet LAN', [...QUIET, ALPHA, 10]],
+  ['a silent standby port', [BETA, 10, heal(BETA), 3]],
+  ['a silent standby port on a quiet LAN', [...QUIET, BETA, 10]],
+  ['a reboot of the switch', ['switch-mute lan', 5, heal('switch-mute lan'), 5]],
+  ['a standby that hangs', [silent('client.eth0'), 'freeze-for beta 3s', 6]],
+])('%s moves nothing', async (_, steps) => {
+  const { play, lab } = await start();
+  expect(await play(...steps)).toEqual([]);
+  expect(lab.watcher.answering('10.77.0.100')).toEqual(['alpha']);
+});
+
+test.each([
+  ['10.77.0.60', ['beta']],
+  ['192.168.9.1', []],
+  ['0.0.0.0', []],
+  ['10.77.0.1', []],
+  ['10.77.0.100', []],
+])('only another host of the subnet decides: %s', async (sender, starts) => {
+  const { play, chatter } = await start();
+  chatter('beta', 'eth0', sender);
+  expect(await play(...QUIET, ALPHA, 5)).toEqual(starts);
+});
+
+test('frames from its own switch do not bring a silent port back, but those of a host do', async () => {
+  const { play, chatter, status } = await start();
+  await play(ALPHA, 3);
+  chatter('alpha', 'eth0', '192.168.9.1');
+  await play(5);
+  expect(status('alpha').nics[0]).toMatchObject({ health: 'down', reason: 'silent' });
+  chatter('alpha', 'eth0', '10.77.0.60');
+  await play(5);
+  expect(status('alpha').nics[0]).toMatchObject({ health: 'up' });
+});
+
+test('frames are inspected only while polls are missing', async () => {
+  const { play, lab } = await start();
+  const sampled = () => [...lab.network.hosts.get('beta')!.sampledSenders.keys()];
+  expect(sampled()).toEqual([]);
+  await play(...QUIET, ALPHA, 2);
+  expect(sampled()).toEqual(['eth0']);
+  await play(heal(ALPHA), 2);
+  expect(sampled()).toEqual([]);
+});
+
+test('a standby interface of the same node is a witness too', async () => {
+  const { play, chatter, status } = await start('two-nics-one-dies');
+  chatter('alpha', 'eth1', '10.77.0.60');
+  await play(ALPHA, 5);
+  expect(status('alpha').nets[0]!.carrier).toBe('eth1');
+});
+
+describe('without any uplink', () => {
+  test.each(['power-off alpha', 'stop alpha', 'cut alpha.eth0'])('the LAN address fails over: %s', async (fault) => {
+    const { play, status, lab } = await start();
+    expect(await play(...NO_UPLINKS, 3)).toEqual([]);
+    expect(await play(fault, 4)).toEqual(['beta']);
+    expect(lab.watcher.answering('10.77.0.100')).toEqual(['beta']);
+    expect(serviceStates(status('beta'))[0]).toMatchObject({ state: 'degraded', severity: 'critical' });
+    expect(status('beta').packages[0]).toMatchObject({ netsDown: ['wan'], addressesUp: ['10.77.0.100'] });
+  });
+
+  test('the package goes to the node whose uplink returns first', async () => {
+    const { play } = await start();
+    expect(await play(...NO_UPLINKS, 3, heal('cut beta.eth1'), 4)).toEqual(['beta']);
+  });
+
+  test('a file without "onTargetLoss: keep" still needs every network', async () => {
+    const { play } = await start(undefined, { onTargetLoss: 'surrender' });
+    expect(await play(...NO_UPLINKS, 3, 'power-off alpha', 4)).toEqual([]);
+  });
+});
