@@ -146,6 +146,7 @@ describe('layers', () => {
         'configured/routed.ts',
         'configured/target-loss.ts',
         'membership/leases/lease-duration.ts',
+        'wire/ip.ts',
         'wire/macvlan.ts',
       ],
     ],
