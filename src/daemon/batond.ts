@@ -61,6 +61,8 @@ import { StopTimeout } from './startup/stop-timeout.js';
 import { DaemonThreads } from './engine/threads.js';
 import { StartupError } from '../host/startup-error.js';
 import { batchIntervalMs } from '../core/base/batching.js';
+import { recordNodeName } from '../host/last-name.js';
+import { findOwnNode } from '../host/own-node.js';
 
 /**
  * The main thread ends the process this long after the engine thread should have stopped. The next daemon adopts
@@ -96,7 +98,8 @@ async function prepareStartup(options: DaemonOptions): Promise<PreflightResult> 
   try {
     const ready = await preflight(options);
     lockStateDirectory(options.stateDir);
-    return { ...ready, warnings: [...ready.warnings, ...stampRunDirectory(options.runDir)] };
+    const unrecorded = options.shadow ? [] : recordNodeName(options.stateDir, findOwnNode(ready.cluster, ready.node));
+    return { ...ready, warnings: [...ready.warnings, ...unrecorded, ...stampRunDirectory(options.runDir)] };
   } catch (error) {
     if (!(error instanceof StartupError) || !error.mayPass || !isSystemdService()) throw error;
     await delayBeforeFailedExit(error.message.split('\n')[0]!);

@@ -8,6 +8,7 @@ import { allHostFindings, type HostCheckResult } from '../../host/host-check-res
 import { fenceSetupText } from '../output/fence-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { pluralize } from '../../render/text/words.js';
+import { findOwnNode } from '../../host/own-node.js';
 
 export interface CheckCommandResult extends HostCheckResult {
   file: string;
@@ -83,7 +84,9 @@ export default class Check extends BatonCommand {
     if (flags.host)
       Object.assign(
         result,
-        await (await import('../../host/host-check.js')).checkHostAndFiles(file, cluster, flags.node),
+        await (
+          await import('../../host/host-check.js')
+        ).checkHostAndFiles(file, cluster, findOwnNode(cluster, flags.node, flags['state-dir']).name),
       );
     if (flags.cluster) {
       const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());

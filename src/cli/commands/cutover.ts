@@ -51,7 +51,7 @@ export default class Cutover extends BatonCommand {
       );
     if (!flags.back) readClusterKeys(cluster.key);
     const runDir = flags['run-dir'];
-    const self = findOwnNode(cluster, flags.node ?? (await readStatus({ runDir }))?.node);
+    const self = findOwnNode(cluster, flags.node ?? (await readStatus({ runDir }))?.node, flags['state-dir']);
     return runInterruptible(async (signal) => {
       const context = {
         cluster,

@@ -39,7 +39,7 @@ export default class Doctor extends BatonCommand {
       return this.report(await diagnoseTieBreakerHost());
     const { cluster, problem } = await readFileOrStoredCluster(flags.config, flags['state-dir']);
     const daemon = await statusIfAny(flags['run-dir']);
-    const self = findOwnNode(cluster, flags.node ?? daemon?.status.node);
+    const self = findOwnNode(cluster, flags.node ?? daemon?.status.node, flags['state-dir']);
     const progress = new ProgressLine();
     progress.show('Checking this host and probing unreachable nodes (up to 20 s)');
     const directories = { run: flags['run-dir'], state: flags['state-dir'] };

@@ -90,11 +90,11 @@ export default class Test extends BatonCommand {
   private async test(
     cluster: Cluster,
     control: Control | null,
-    wanted: PingTestOptions & { node?: string | undefined },
+    wanted: PingTestOptions & { node?: string | undefined; 'state-dir'?: string },
   ): Promise<TestResult> {
     const { net, nic } = wanted;
     const before = await control?.status();
-    const self = findOwnNode(cluster, wanted.node ?? before?.status.node);
+    const self = findOwnNode(cluster, wanted.node ?? before?.status.node, wanted['state-dir']);
     const carriers = Object.fromEntries(before?.status.nets.map(({ name, carrier }) => [name, carrier]) ?? []);
     const host = await listHostNics().catch(() => []);
     const connections = await this.ping(planPingTests(cluster, self, host, carriers, wanted));

@@ -23,7 +23,7 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
   if (fence !== 'gate') return `No gate was created, because the configuration has "fence: ${fence}".`;
   const addresses = floatingAddressStrings(cluster);
   if (addresses.length === 0) return 'No gate was created, because no package has a virtual IP.';
-  const nodes = candidateNodes(cluster, node);
+  const nodes = candidateNodes(cluster, node, stateDir);
   const count = `${addresses.length} virtual IP${addresses.length === 1 ? '' : 's'}`;
   try {
     const ungated = await findInheritedAddresses(cluster, nodes, await listHostNics().catch(() => []));
@@ -52,9 +52,9 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
  * Returns the nodes that this host might be, which is all of them if its host name is not set yet. The daemon later
  * removes the other nodes' NICs from its nftables rules.
  */
-function candidateNodes(cluster: Cluster, node: string | undefined): readonly ClusterNode[] {
+function candidateNodes(cluster: Cluster, node?: string, stateDir?: string): readonly ClusterNode[] {
   try {
-    return [findOwnNode(cluster, node)];
+    return [findOwnNode(cluster, node, stateDir)];
   } catch (error) {
     if (node !== undefined) throw error;
     return cluster.nodes;

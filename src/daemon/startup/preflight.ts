@@ -64,7 +64,7 @@ export async function checkStartup(
   written: ParsedConfigFile,
   host: HostNic[] | Error,
 ): Promise<CheckedStartup> {
-  const listed = findOwnNode(written.cluster, options.node);
+  const listed = findOwnNode(written.cluster, options.node, options.stateDir);
   const { reading: onDisk, refusal } = await selectTrustedConfig(options, written, listed.name);
   const keys = loadClusterKeys(onDisk.cluster);
   const privileges = checkPrivileges(written.cluster, listed);
