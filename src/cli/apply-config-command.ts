@@ -43,6 +43,10 @@ interface ApplyFlags {
 }
 
 export abstract class ApplyConfigCommand extends BatonCommand {
+  protected refusesBrokenChecks(_flags: ApplyFlags): boolean {
+    return false;
+  }
+
   protected async awaitOutcome(revision: number, flags: ApplyFlags): Promise<ApplyResult['state']> {
     // Revision 1 is the cluster's initial configuration, so it is final at once, without a probation period in which it
     // could be rolled back.
@@ -75,6 +79,10 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     const problems = whyConfigPlanIsBlocked(plan, flags.force);
     if (plan.cold.length > 0 && !flags.cold)
       problems.push(`changing ${plan.cold.join(', ')} restarts batond on all nodes. To allow that, add --cold`);
+    if (plan.brokenChecks && this.refusesBrokenChecks(flags))
+      problems.push(
+        `the changed health check of package ${plan.brokenChecks.join(', ')} would fail on every node. Correct it or, if the service is about to change too, add --force`,
+      );
     if (problems.length > 0)
       throw new CommandFailure([...problems.map(escapeControlCharacters), 'nothing was changed'].join('\n'));
     return plan;

@@ -58,7 +58,12 @@ export interface ConfigChangePlan {
   differing?: string[];
   /** Whether `changes` is incomplete, because some nodes run a different configuration of which this node has no copy. */
   isIncomplete?: true;
+  /** The packages with a changed health check that fails on every node, although the old one passes. Absent if there are none. */
+  brokenChecks?: string[];
 }
+
+/** A change to these sections cannot affect clients, so it is not simulated. */
+const REPORTING_SECTIONS = ['notify', 'log', 'console'];
 
 export async function planConfigChange(
   control: Control,
@@ -98,6 +103,7 @@ export async function planConfigChange(
   const { cold, halts } = computeConfigChange(base.cluster, next.cluster);
   const isRunning = (name: string): boolean =>
     status.packages.some((it) => it.name === name && it.state !== 'halted' && it.node !== null);
+  const brokenChecks = findBrokenChecks(next.cluster, verdicts);
   const plan: ConfigChangePlan = {
     file: name,
     revision: status.file?.number ?? 1,
@@ -123,11 +129,22 @@ export async function planConfigChange(
     addresses: null,
     ...(differing.length > 0 && { differing }),
     ...(isIncomplete && { isIncomplete }),
+    ...(brokenChecks.length > 0 && { brokenChecks }),
   };
+  // The simulator assumes that health checks pass.
+  if (brokenChecks.length > 0 || changes.every(({ at }) => REPORTING_SECTIONS.includes(at.split(/[.[]/)[0]!)))
+    return plan;
   // Skip the simulation if this node runs an edited file, because the simulator starts from this node's configuration,
   // which then differs from the cluster's.
-  const canSimulate = revised === null && whyConfigPlanIsBlocked(plan).length === 0 && changes.length > 0;
+  const canSimulate = revised === null && whyConfigPlanIsBlocked(plan).length === 0;
   return shouldSimulate && canSimulate ? withSimulatedOutcome(plan, now, next, onProgress) : plan;
+}
+
+function findBrokenChecks({ packages }: Cluster, verdicts: ClusterConfigValidation['verdicts']): string[] {
+  return packages.flatMap(({ name, nodes }) => {
+    const results = nodes.filter((node) => node in verdicts).map((node) => verdicts[node]!.failedChecks?.[name]);
+    return results.includes('old-passes') && !results.includes(undefined) ? name : [];
+  });
 }
 
 function differingNodes(status: NodeStatus): string[] {

@@ -21,6 +21,7 @@ export default class Apply extends ApplyConfigCommand {
   static override summary = 'Apply a configuration file to all nodes';
   static override description = [
     'Every online node checks the file first, and nothing changes if any of them rejects it. Virtual IPs that stay in their package are not interrupted. The new configuration gets a revision number and starts a probation period: if the cluster is not healthy within 10 seconds, it rolls back automatically.',
+    'The nodes also try the new health checks. The file is refused if a changed check fails on every node while the old one passes. With --reload or --no-rehearsal, that is only a warning.',
     'Each node then overwrites its own configuration file, unless that file has local edits. A node that is offline receives the revision when it returns. To preview the change, use "baton plan".',
   ].join('\n\n');
   // The usage line that oclif generates has empty alternatives, because the exclusive flags overlap.
@@ -60,7 +61,8 @@ export default class Apply extends ApplyConfigCommand {
       exclusive: ['confirm', 'keep', 'revision', 'reload', 'cold'],
     }),
     force: Flags.boolean({
-      description: 'Apply the file even if baton cannot show what it would change on other nodes',
+      description:
+        'Apply the file even if a changed health check fails on every node, or if baton cannot show what it would change on other nodes',
     }),
     ...applyConfigFlags,
   };
@@ -89,6 +91,11 @@ export default class Apply extends ApplyConfigCommand {
     if (flags.reload && state === 'settled') await this.save(flags['run-dir']);
     this.log(applyResultText(revision, state));
     return { revision, state, ...(plan && { plan }) };
+  }
+
+  /** Automation skips the rehearsal, and may deploy a check before its service. */
+  protected override refusesBrokenChecks({ rehearsal, force }: { rehearsal: boolean; force?: boolean }): boolean {
+    return rehearsal && !force;
   }
 
   private async restartWithOwnFile(named: string | undefined, flags: ApplyFlags): Promise<{ file: string }> {

@@ -73,10 +73,13 @@ function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer)
 }
 
 function effectsText(
-  { file, cold, moves, restarted, addresses, unrehearsed }: ConfigChangePlan,
+  { file, cold, moves, restarted, addresses, unrehearsed, brokenChecks = [] }: ConfigChangePlan,
   paint: Colorizer,
 ): string[] {
   const lines = [
+    ...brokenChecks.map((name) =>
+      paint.warn(`The changed health check of package ${name} fails on every node, although the old one passes.`),
+    ),
     ...moves.map(
       (move) =>
         `Before the change, package ${move.package} will move from ${move.from} to ${move.to ?? 'another node'}.`,

@@ -94,6 +94,8 @@ export interface ConfigChangeImpact {
 export interface NodeConfigValidation {
   problems: string[];
   warnings: string[];
+  /** The packages with a changed health check that fails on the node, and whether the check that it replaces passes. */
+  failedChecks?: Record<string, 'old-passes' | 'both-fail'>;
 }
 
 export interface ConfigReadResult extends NodeConfigValidation {

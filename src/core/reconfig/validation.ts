@@ -83,7 +83,7 @@ function localValidationResult(
   reading: ConfigReadResult,
   { forRestart }: Pick<ValidationRound, 'forRestart'>,
 ): NodeConfigValidation {
-  const { problems, warnings, change } = reading;
+  const { problems, warnings, failedChecks, change } = reading;
   if (forRestart) return { problems: restartProblems(reading), warnings: [] };
   const stranded = Object.values(takeover.nets)
     .filter(({ active }) => active in env.host && change?.goneNics.includes(`${env.self.name}/${active}`))
@@ -96,7 +96,7 @@ function localValidationResult(
     if (!peer?.standing || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
     return `a link-local virtual IP needs baton 0.6.0 on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
   });
-  return { problems: [...problems, ...stranded, ...outdated], warnings };
+  return { problems: [...problems, ...stranded, ...outdated], warnings, ...(failedChecks && { failedChecks }) };
 }
 
 const NO_ANSWER_MESSAGE =
@@ -112,9 +112,9 @@ export function handleValidationResult(
   node: string,
   message: ConfigTransferMessage & { says: 'verdict' },
 ): void {
-  const { token, problems, warnings } = message;
+  const { token, problems, warnings, failedChecks } = message;
   for (const survey of [...state.pendingRequests.map((request) => request.survey), state.watch?.back?.survey])
-    if (survey?.token === token) survey.verdicts[node] = { problems, warnings };
+    if (survey?.token === token) survey.verdicts[node] = { problems, warnings, ...(failedChecks && { failedChecks }) };
   const survey = state.draftCheck?.survey;
   if (survey?.token !== token) return;
   const own = state.texts[survey.id];

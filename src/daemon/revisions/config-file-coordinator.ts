@@ -31,6 +31,7 @@ import { watchFilePermissions } from './permission-watch.js';
 import { watchUnappliedFile, type UnappliedFileWatch } from './unapplied-file.js';
 import { listCredentials } from '../../config/redaction/secrets.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
+import { tryNewChecks } from './check-trial.js';
 
 /**
  * The number of configuration texts kept in memory. It is enough for a planned change, a revision on probation (applied
@@ -295,7 +296,18 @@ export class ConfigFileCoordinator {
       await this.#enqueueWrite(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
         problems.push(`cannot write to the state directory: ${error.message}`),
       );
-    return { parcel, problems, warnings, change: read?.change ?? null, ...(liveOnly.length > 0 && { liveOnly }) };
+    // A rollback must not wait for the checks.
+    const mayTry = read !== null && problems.length === 0 && id !== fallback;
+    const trial = mayTry ? await tryNewChecks(question.running, read.cluster, question.node) : { warnings: [] };
+    warnings.unshift(...trial.warnings);
+    return {
+      ...trial,
+      parcel,
+      problems,
+      warnings,
+      change: read?.change ?? null,
+      ...(liveOnly.length > 0 && { liveOnly }),
+    };
   }
 
   /** A file with local edits is never overwritten, and a rollback must always be possible. */

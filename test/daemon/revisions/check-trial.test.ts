@@ -1,0 +1,60 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { afterAll, expect, test } from 'vitest';
+import { planConfigChange } from '../../../src/cli/plan.js';
+import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
+import { tryNewChecks } from '../../../src/daemon/revisions/check-trial.js';
+import { emptyNodeStatus } from '../../cli/bare-status.js';
+
+const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+await once(server, 'listening');
+afterAll(() => void server.close());
+const PASSING = `{ tcp: ${(server.address() as { port: number }).port} }`;
+const FAILING = '{ interface: absent0 }';
+const ALSO_FAILING = '{ interface: absent1 }';
+
+const fileWith = (checks: string) => `cluster: shop
+key: /etc/baton/cluster.key
+quorum: none
+nets: { public: { heartbeat: public } }
+nodes:
+  alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+packages: { web: { nodes: [alpha, beta], checks: [${checks}], resources: [{ address: 10.77.0.100, net: public }] } }
+`;
+
+test.each([
+  ['a mistyped check', PASSING, FAILING, 1, { web: 'old-passes' }],
+  ['a changed check of a service that is down', FAILING, ALSO_FAILING, 1, { web: 'both-fail' }],
+  ['an added check', PASSING, `${FAILING}, ${PASSING}`, 1, undefined],
+  ['a corrected check', FAILING, PASSING, 0, undefined],
+  ['an unchanged check', FAILING, FAILING, 0, undefined],
+])('the trial of %s', async (_, before, after, warnings, failedChecks) => {
+  const result = await tryNewChecks(parseCluster(fileWith(before)), parseCluster(fileWith(after)), 'alpha');
+  expect([result.warnings.length, result.failedChecks]).toEqual([warnings, failedChecks]);
+});
+
+function plan(text: string, shouldSimulate: boolean, alpha?: string, beta?: string) {
+  const verdict = (web?: string) => ({ problems: [], warnings: [], ...(web && { failedChecks: { web } }) });
+  const data = { verdicts: { alpha: verdict(alpha), beta: verdict(beta) }, away: [] };
+  const control = {
+    clusterFile: () => Promise.resolve({ path: 'cluster.yaml', text: fileWith(PASSING) }),
+    status: () => Promise.resolve({ status: emptyNodeStatus }),
+    file: () => Promise.resolve({ ok: true, text: '', data }),
+  };
+  return planConfigChange(control as never, '', 'cluster.yaml', parseClusterFile(text, 'cluster.yaml'), shouldSimulate);
+}
+
+test.each([
+  ['old-passes', 'old-passes', ['web']],
+  ['old-passes', 'both-fail', ['web']],
+  ['old-passes', undefined, undefined],
+  ['both-fail', 'both-fail', undefined],
+])('with the results %s and %s, the plan has the broken checks %j', async (alpha, beta, broken) => {
+  expect((await plan(fileWith(FAILING), false, alpha, beta)).brokenChecks).toEqual(broken);
+});
+
+test('a change of the log is not simulated', async () => {
+  const { changes, addresses, unrehearsed } = await plan(`${fileWith(PASSING)}log: { level: debug }\n`, true);
+  expect([changes.length, addresses, unrehearsed]).toEqual([1, null, undefined]);
+});
