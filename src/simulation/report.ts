@@ -29,6 +29,8 @@ export interface Violation {
   /** The time of the violation, in scenario time. */
   at: Ms;
   text: string;
+  /** Set by the explorer if a node only reported something wrong, which is judged by its rate. */
+  isReport?: true;
 }
 
 /** The result of checking the expectation of one step, and when it was checked. */

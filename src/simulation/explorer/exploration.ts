@@ -88,6 +88,8 @@ class Exploration {
   readonly #pauses: Random;
   readonly #effects = new Map<string, { since: Ms; count: number }>();
   readonly #violations: Violation[] = [];
+  /** A wrong report does not end the run, because a wrong move may follow it. */
+  #hasFailed = false;
   readonly #relaySteps = new RelayStepTracker();
   #scene: SimulatedClusterView | null = null;
   #steadyState: RecordedScenario['peace'] = null;
@@ -124,27 +126,26 @@ class Exploration {
       let waitedMs = 0;
       for (const injection of this.#schedule.injections) {
         await this.#runUntil(Math.round(injection.at) + waitedMs);
-        if (this.#violations.length > 0) break;
+        if (this.#hasFailed) break;
         if (injection.do === 'await') waitedMs += await this.#awaitStep(injection.step, injection.withinMs);
         else await this.#injector.inject(injection);
       }
-      if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
+      if (!this.#hasFailed) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
       const endedAt = this.#scene!.now();
-      while (
-        this.#violations.length === 0 &&
-        this.#schedule.awaitsLiveness &&
-        this.#scene!.invariants.isWaiting(endedAt)
-      )
+      while (!this.#hasFailed && this.#schedule.awaitsLiveness && this.#scene!.invariants.isWaiting(endedAt))
         await this.#runUntil(Math.round(this.#lab.now()) + CHECK_INTERVAL_MS);
-      if (this.#violations.length === 0) await this.#recover();
+      if (!this.#hasFailed) await this.#recover();
     } catch (error) {
       this.#violated('crash', error instanceof Error ? (error.stack ?? error.message) : String(error));
     }
     return this.#report();
   }
 
-  #violated(invariant: string, text: string): void {
-    if (this.#violations.length < 10) this.#violations.push({ invariant, at: this.#lab.now(), text });
+  #violated(invariant: string, text: string, kind?: 'report'): void {
+    const isReport = kind === 'report';
+    this.#hasFailed ||= !isReport;
+    if (this.#violations.length < (isReport ? 5 : 10))
+      this.#violations.push({ invariant, at: this.#lab.now(), text, ...(isReport && { isReport }) });
   }
 
   async #setUp(): Promise<void> {
@@ -154,7 +155,7 @@ class Exploration {
       this.#schedule.injections.some((injection) => injection.do === 'inflict' && injection.fault.startsWith('replay'))
     )
       for (const bridge of lab.network.bridges.values()) bridge.record();
-    const onViolation = (invariant: string, text: string): void => this.#violated(invariant, text);
+    const onViolation = this.#violated.bind(this);
     const { checkShortcuts } = this.#scenario.always;
     this.#scene = new SimulatedClusterView(lab, onViolation, { mild: this.#schedule.isMild, checkShortcuts });
     for (const fault of this.#scenario.before) await lab.injectFault(parseFault(fault));
@@ -166,7 +167,7 @@ class Exploration {
   /** Runs the simulation until the given time and heals faults when they are due. It stops early on a violation. */
   async #runUntil(at: Ms): Promise<void> {
     const mildFrom = this.#schedule.mildFromMs ?? MILD_FROM_MS;
-    while (this.#violations.length === 0) {
+    while (!this.#hasFailed) {
       const now = this.#lab.now();
       if (now >= mildFrom) this.#scene!.invariants.arm();
       await this.#injector.healDue();
@@ -186,8 +187,7 @@ class Exploration {
     const { seen } = this.#relaySteps;
     seen.clear();
     let waitedMs = 0;
-    while (!seen.has(step) && waitedMs < withinMs && this.#violations.length === 0)
-      await this.#runUntil(from + ++waitedMs);
+    while (!seen.has(step) && waitedMs < withinMs && !this.#hasFailed) await this.#runUntil(from + ++waitedMs);
     return waitedMs;
   }
 
@@ -212,11 +212,11 @@ class Exploration {
     for (let at = from + CHECK_INTERVAL_MS; ; at += CHECK_INTERVAL_MS) {
       while (last[0] && last[0].at <= at) {
         await this.#runUntil(last[0].at);
-        if (this.#violations.length === 0) await this.#injector.inject(last.shift()!);
+        if (!this.#hasFailed) await this.#injector.inject(last.shift()!);
         else return;
       }
       await this.#runUntil(at);
-      if (this.#violations.length > 0) return;
+      if (this.#hasFailed) return;
       await this.#injector.resetUnclean();
       if (at - from === MANUAL_RECOVERY_AT_MS) {
         await this.#injector.powerOnManually(core);

@@ -19,7 +19,7 @@ const LINES_AFTER = 3;
 /** Builds the finding for a seed. `withinMs` is the wall-clock budget for shrinking the scenario, and 0 skips shrinking. */
 export async function buildFailingSeedReport(explored: ExploredSeed, withinMs: number): Promise<FailingSeedReport> {
   const { seed, traceHash, simulatedMs, violations, story, text } = explored;
-  const [first] = violations;
+  const first = violations.find(({ isReport }) => !isReport) ?? violations[0];
   const report = { seed, traceHash, simulatedMs, violations };
   if (!first) return { ...report, around: [], scenario: null };
   const around = linesAround(text, first.at);

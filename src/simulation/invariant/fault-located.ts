@@ -89,7 +89,7 @@ export class FaultLocatedInvariant implements Invariant {
         const blamed = blamedParts(topology, witnesses, fault, placed);
         if (blamed === null || blamed.some((part) => faulty.includes(part))) continue;
         const text = `${node} explained ${fault.state} paths by a healthy ${fault.kind} (${blamed.join(', ')})`;
-        this.#facts.violated('S26', text);
+        this.#facts.violated('S26', text, 'report');
       }
     }
   }

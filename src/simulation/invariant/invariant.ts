@@ -92,7 +92,7 @@ export interface ClusterViewForInvariants {
   readonly isUnopened: boolean;
   /** The simulation. It is null when only recordings are available. */
   readonly lab: SimulatorLab | null;
-  violated(name: InvariantName, text: string): void;
+  violated(name: InvariantName, text: string, kind?: 'report'): void;
 }
 
 /** An event log entry of one node, with its time on the clock that all nodes share. */

@@ -41,7 +41,7 @@ export class NoFalseBlameInvariant implements Invariant {
       BLAMING_VERDICTS.includes(to) &&
       !this.#mayBeBlamed({ node, nic }, nicsOn(cluster, net))
     )
-      this.#facts.violated('S26', `${node} blamed ${nic} (${to}), although its cable is healthy`);
+      this.#facts.violated('S26', `${node} blamed ${nic} (${to}), although its cable is healthy`, 'report');
     if (event === 'switch-started' && QUALITY_CAUSES.includes(cause) && !this.#mayBeLeft({ node, nic: from }))
       this.#facts.violated('S26', `${node} left ${from} because of loss, although that interface is healthy`);
     if (event !== 'placed' || cause !== 'lossy-link') return;

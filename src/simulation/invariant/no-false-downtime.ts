@@ -99,7 +99,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
           if (!isReported || to <= from || !this.#wasServed(pkg, from, until)) continue;
           const outage = `${(to - from).toFixed(1)} ms from ${this.#lab.toScenarioTime(from).toFixed(0)} ms`;
           const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
-          this.#violated(`${node} reports that package ${pkg.name} was down for ${outage} (${causes})`);
+          this.#violated(`${node} reports that package ${pkg.name} was down for ${outage} (${causes})`, 'report');
         }
     }
   }
@@ -118,7 +118,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
         if (!isDown || !served.has(name) || (cause === 'changing' && this.#hasJustStarted(owner))) continue;
         const since = before.get(name) ?? now;
         if (now - since < LASTING_MS) daemon.downSince.set(name, since);
-        else this.#violated(`${node} keeps calling package ${name} down (${reason})`);
+        else this.#violated(`${node} keeps calling package ${name} down (${reason})`, 'report');
       }
     }
   }
@@ -135,7 +135,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
     return this.#clients.wasServedThroughout(pkg, from - lagMs, to);
   }
 
-  #violated(claim: string): void {
-    this.#facts.violated('S24', `${claim}, although clients were served throughout`);
+  #violated(claim: string, kind?: 'report'): void {
+    this.#facts.violated('S24', `${claim}, although clients were served throughout`, kind);
   }
 }

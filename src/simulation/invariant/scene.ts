@@ -74,11 +74,7 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   readonly #violated: ClusterViewForInvariants['violated'];
   #touched = new Set<string>();
 
-  constructor(
-    lab: SimulatorLab,
-    violated: (name: InvariantName, text: string) => void,
-    options: InvariantOptions = {},
-  ) {
+  constructor(lab: SimulatorLab, violated: ClusterViewForInvariants['violated'], options: InvariantOptions = {}) {
     this.lab = lab;
     this.#violated = violated;
     const { sim, hosts, daemons } = lab.network;
@@ -138,8 +134,8 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
     return this.lab.calmSince();
   }
 
-  violated(name: InvariantName, text: string): void {
-    if (this.#forcedQuorum?.excuses(name) !== true) this.#violated(name, text);
+  violated(name: InvariantName, text: string, kind?: 'report'): void {
+    if (this.#forcedQuorum?.excuses(name) !== true) this.#violated(name, text, kind);
   }
 
   #changed(): void {
