@@ -16,18 +16,15 @@ import { renderPlantedBugsPage } from './page.js';
 import { runExplorerProcess, type ExplorerProcessResult } from './trial.js';
 
 const WITHIN_MS = 240_000;
-/** All invariants that docs/reference/internals/invariants.md lists. */
-const INVARIANTS = [
-  ...Array.from({ length: 25 }, (_, i) => `S${i + 1}`),
-  ...Array.from({ length: 12 }, (_, i) => `L${i + 1}`),
-];
+const INVARIANTS_PAGE = await readFile(join(REPO_ROOT, 'docs/reference/internals/invariants.md'), 'utf8');
+const INVARIANTS = [...INVARIANTS_PAGE.matchAll(/^\| \*\*([SL]\d+)\*\* \|/gm)].map(([, name]) => name!);
 
 describe('the catalog of planted bugs', () => {
   test('the mutation test catalog has at least 30 uniquely named bugs, and at least one for each invariant', () => {
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length);
     expect(MUTANTS.length).toBeGreaterThanOrEqual(30);
     const named = new Set<string>(MUTANTS.flatMap(({ caughtBy }) => caughtBy));
-    expect(INVARIANTS.filter((name) => !named.has(name))).toEqual([]);
+    expect([...named].filter((name) => name !== 'crash').sort()).toEqual(INVARIANTS.sort());
   });
 
   test.each(MUTANTS)(

@@ -4,15 +4,16 @@ import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 import { DEB_PARTS } from '../deb/parts.js';
 import { suiteOf, testFiles } from '../suites.js';
 import { VM_CASE_NAMES } from '../vm/cases.js';
-import { KNOWN_FAILURES } from './exceptions.js';
+import { FLAKY_STEPS, KNOWN_FAILURES } from './exceptions.js';
 import type { Step } from './step.js';
 
 const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
 const SCENARIO = ['node', 'bin/baton.js', 'scenario'];
 const REBOOT_BENCH = ['moves', '--only', 'reboot', '--programs', 'baton'];
-const SEED_STEPS = 3;
-const SEEDS_PER_STEP = 100;
+const SEED_STEPS = 2;
+const SEEDS_PER_STEP = 1000;
+const SEEDS_PER_STRATEGY = 100;
 
 /** Runs every test file in full. The first two tiers cover Node 20 and the fixed seed. */
 function vitestSteps(seed: number, pictures: string): Step[] {
@@ -29,13 +30,13 @@ function vitestSteps(seed: number, pictures: string): Step[] {
 }
 
 function explorerSteps(seed: number): Step[] {
-  const explore = (name: string, i: number, ...more: string[]): Step => {
-    const seeds = `${seed + i * SEEDS_PER_STEP}..${seed + (i + 1) * SEEDS_PER_STEP - 1}`;
-    return { name: `seeds/${name}`, command: [...ON_NODE_24, ...SCENARIO, 'explore', '--seeds', seeds, ...more] };
-  };
+  const explore = (name: string, ...args: (number | string)[]): Step => ({
+    name: `seeds/${name}`,
+    command: [...ON_NODE_24, 'node', 'dist/test/tiers/seeds.js', ...args.map(String)],
+  });
   return [
-    ...Array.from({ length: SEED_STEPS }, (_, i) => explore(String(i + 1), i)),
-    explore('faulty-paths', 0, '--aim', 'faulty-paths'),
+    ...Array.from({ length: SEED_STEPS }, (_, i) => explore(String(i + 1), seed + i * SEEDS_PER_STEP, SEEDS_PER_STEP)),
+    ...['faulty-paths', 'no-targets'].map((aim) => explore(aim, seed, SEEDS_PER_STRATEGY, aim)),
   ];
 }
 
@@ -75,5 +76,5 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     { name: 'rolling-reboot', command: ['node', 'dist/test/bench/run.js', ...REBOOT_BENCH] },
     { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },
   ];
-  return steps.map((step) => ({ ...step, knownFailure: KNOWN_FAILURES[step.name] }));
+  return steps.map((step) => ({ ...step, knownFailure: KNOWN_FAILURES[step.name], flaky: FLAKY_STEPS[step.name] }));
 }

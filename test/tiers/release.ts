@@ -1,4 +1,4 @@
-/** `npm run test:release`: runs the release tier on the last commit, or resumes it. See CONTRIBUTING.md. */
+/** `npm run test:release`: runs the release tier on the last commit, or resumes it. See test/README.md. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -24,21 +24,21 @@ function parseOptions(): { list: boolean; jobs: number; filters: string[] } {
   }
 }
 
-/** Returns whether every step has passed or is a known failure. */
+/** Returns whether every step has passed, or is a declared exception. */
 function printSummary(steps: readonly Step[], runner: StepRunner, listsAll: boolean): boolean {
-  const counts = { passed: 0, failed: 0, 'known failure': 0, 'not run': 0 };
+  const counts = { passed: 0, failed: 0, flaky: 0, 'known failure': 0, 'not run': 0 };
   let totalSeconds = 0;
   for (const step of steps) {
     const { verdict = 'not run', seconds = 0, attempts = 0, detail = '' } = runner.resultOf(step) ?? {};
     counts[verdict]++;
     totalSeconds += seconds;
     const effort = attempts === 0 ? '' : ` (${seconds} s, attempt ${attempts})`;
-    if (listsAll || detail !== '' || attempts > 1) console.log(`${verdict}: ${step.name}${effort}`);
+    if (listsAll || detail !== '') console.log(`${verdict}: ${step.name}${effort}`);
     if (!listsAll && detail !== '') console.log(detail.replace(/^/gm, '    '));
   }
   console.log(`The times of the steps add up to ${Math.round(totalSeconds / 60)} minutes.`);
-  const { passed, failed, 'known failure': known, 'not run': notRun } = counts;
-  console.log(`${passed} passed, ${failed} failed, ${known} known to fail, ${notRun} not run`);
+  const { passed, failed, flaky, 'known failure': known, 'not run': notRun } = counts;
+  console.log(`${passed} passed, ${failed} failed, ${flaky} flaky, ${known} known to fail, ${notRun} not run`);
   return failed + notRun === 0;
 }
 

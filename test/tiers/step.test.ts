@@ -19,7 +19,7 @@ async function run(steps: Step[], signal = new AbortController().signal) {
   return steps.map((one) => runner.resultOf(one));
 }
 
-test('a resumed run repeats only the steps that failed or were interrupted, and counts the retry', async () => {
+test('a resumed run repeats only the steps that failed or were interrupted, and a pass at a retry is a failure', async () => {
   const steps = [
     step('good', 'true'),
     step('bad', 'test -e fixed'),
@@ -33,7 +33,9 @@ test('a resumed run repeats only the steps that failed or were interrupted, and 
   expect((await first).map((result) => result?.verdict)).toEqual(['passed', 'failed', undefined, undefined]);
 
   writeFileSync(join(directory, 'fixed'), '');
-  expect(await run(steps)).toMatchObject([1, 2, 1, 1].map((attempts) => ({ verdict: 'passed', attempts })));
+  expect(await run(steps)).toMatchObject(
+    [1, 2, 1, 1].map((attempts) => ({ verdict: attempts === 1 ? 'passed' : 'failed', attempts })),
+  );
   expect(readFileSync(join(directory, 'ran'), 'utf8')).toBe('good\nbad\nlong\nbad\nlong\nlast\n');
 });
 
@@ -51,4 +53,14 @@ test.each([
 ])('a step with a known failure that %s', async (_, script, verdict) => {
   const knownFailure = { matches: /no route/, reason: 'The route is lost.' };
   expect(await run([{ ...step('one', script), knownFailure }])).toMatchObject([{ verdict }]);
+});
+
+test.each([
+  ['no route', 'flaky'],
+  ['split brain', 'failed'],
+])('a flaky step that passes after the failure "%s" is %s', async (failure, verdict) => {
+  const flaky = { matches: /no route/, reason: 'The route can be late.' };
+  const steps = [{ ...step('one', `test -e tried || { : > tried; echo ${failure}; false; }`), flaky }];
+  expect(await run(steps)).toMatchObject([{ verdict: 'failed' }]);
+  expect(await run(steps)).toMatchObject([{ verdict }]);
 });

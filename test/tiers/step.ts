@@ -13,14 +13,17 @@ export interface Step {
   /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
   isVitest?: boolean;
   knownFailure?: Exception | undefined;
+  flaky?: Exception | undefined;
 }
 
 export interface StepResult {
   format: 1;
-  verdict: 'passed' | 'failed' | 'known failure';
+  verdict: 'passed' | 'failed' | 'flaky' | 'known failure';
   seconds: number;
-  /** How often the step has run to its end on this commit. A step that needed a retry is unreliable. */
+  /** How often the step has run to its end on this commit. */
   attempts: number;
+  /** The failures of all attempts. */
+  failures: string[];
   detail: string;
 }
 
@@ -42,7 +45,19 @@ async function execute({ command, env }: Step, log: string, interrupted?: AbortS
   return child.exitCode === 0;
 }
 
-function judge({ knownFailure }: Step, failures: string[], log: string): Pick<StepResult, 'verdict' | 'detail'> {
+function judge(
+  { knownFailure, flaky }: Step,
+  failures: string[],
+  earlier: string[],
+  log: string,
+): Pick<StepResult, 'verdict' | 'detail'> {
+  if (failures.length === 0 && earlier.length > 0)
+    return flaky && earlier.every((text) => flaky.matches.test(text))
+      ? { verdict: 'flaky', detail: flaky.reason }
+      : {
+          verdict: 'failed',
+          detail: `The step passed only at a retry. Fix it, or declare it flaky.\n${earlier.join('\n')}`,
+        };
   if (failures.length === 0)
     return knownFailure
       ? { verdict: 'failed', detail: 'The step passes. Remove it from the known failures.' }
@@ -84,7 +99,8 @@ export class StepRunner {
   /** Returns null, and stores nothing, if the step was interrupted. */
   async #run(step: Step): Promise<StepResult | null> {
     const base = join(this.#directory, step.name);
-    const attempts = (this.resultOf(step)?.attempts ?? 0) + 1;
+    const { attempts: earlierAttempts = 0, failures: earlier = [] } = this.resultOf(step) ?? {};
+    const attempts = earlierAttempts + 1;
     const [log, report] = [`${base}.${attempts}.log`, `${base}.json`];
     mkdirSync(dirname(base), { recursive: true });
     rmSync(report, { force: true });
@@ -99,7 +115,13 @@ export class StepRunner {
     if (!hasSucceeded && failures.length === 0)
       failures.push(readFileSync(log, 'utf8').split('\n').slice(-20).join('\n'));
     const seconds = Math.round((performance.now() - begun) / 1000);
-    const result: StepResult = { format: 1, ...judge(step, failures, log), seconds, attempts };
+    const result: StepResult = {
+      format: 1,
+      ...judge(step, failures, earlier, log),
+      seconds,
+      attempts,
+      failures: [...earlier, ...failures],
+    };
     writeFileSync(`${base}.new`, JSON.stringify(result));
     renameSync(`${base}.new`, `${base}.result`);
     return result;
