@@ -374,6 +374,8 @@ describe('required listings', () => {
         'LICENSE',
         'CHANGELOG.md',
         'CONTRIBUTING.md',
+        'SECURITY.md',
+        '.github',
         'docs',
         'binding.gyp',
         'bin',
