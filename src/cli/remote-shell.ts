@@ -2,7 +2,7 @@
  * Runs shell scripts on another host, either as root or through sudo. All scripts share one SSH connection, because
  * each login may ask for a password, and firewalls limit their rate. ssh prompts for its own passwords on the terminal.
  */
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { runToolSync } from '../../drivers/host-tool.js';
 import { shellQuote } from '../config/shell-quote.js';
@@ -28,7 +28,7 @@ interface RemoteShellOptions {
 }
 
 export class RemoteShell {
-  #ssh: ChildProcessWithoutNullStreams | null = null;
+  #ssh: ChildProcess | null = null;
   /** Each character is one byte. */
   #output = { stdout: '', stderr: '' };
   #passwordLine: string | undefined;
@@ -92,7 +92,7 @@ export class RemoteShell {
     const { host } = this;
     const { timeoutMs } = this.#limits;
     this.#output = { stdout: '', stderr: '' };
-    this.#ssh?.stdin.write(`${command}\n`);
+    this.#ssh?.stdin?.write(`${command}\n`);
     const obstacle = (): string | null => {
       const texts = Object.values(this.#output);
       if (texts.some(({ length }) => length > OUTPUT_MAX_BYTES))

@@ -533,7 +533,7 @@ describe('warnings', () => {
     [
       'a node without an address on a heartbeat network',
       TWO.replace(', address: [10.77.0.2/24, "fd77::2/64"]', ''),
-      [/nodes.beta.public: node beta has no address on network public, so it cannot exchange heartbeats/],
+      [],
     ],
     [
       'announcements faster than a switch allows',

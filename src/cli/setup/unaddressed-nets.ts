@@ -1,6 +1,6 @@
 /** Finds a joining host's interfaces on the networks where no node has an address, and which no subnet therefore identifies. */
 import type { Cluster } from '../../config/cluster.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { floatingAddressStrings, floatingNets } from '../../core/takeover/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';
 import { CommandFailure } from '../command.js';
@@ -25,7 +25,7 @@ export async function matchUnaddressedNets(cluster: Cluster, named: readonly str
     ].filter((nics) => nics.length > 0);
     const found = clues[0]?.find((nic) => clues.every((nics) => nics.includes(nic))) ?? clues[0]?.[0];
     if (found !== undefined) matches.set(found.nic, name);
-    else if (named.length === 0)
+    else if (named.length === 0 && floatingNets(cluster).includes(name))
       throw new CommandFailure(
         `no interface of this host was found on network ${name}, where the nodes have no address\nConnect one that has no address, set it up with "ip link set NAME up", and add: --interface NAME`,
       );

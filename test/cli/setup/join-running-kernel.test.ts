@@ -29,7 +29,7 @@ async function startPair(): Promise<{ lab: NamespacesLab; ssh: string }> {
   const [alpha, gamma] = ['alpha', 'gamma'].map((node) => resolve(lab.pathOf(node, '.')));
   const ssh = `#!/bin/sh
 export PATH=${alpha}:$PATH BATON_RUN_DIR=${alpha}/run BATON_STATE_DIR=${alpha}/state SSH_CONNECTION='10.77.0.3 1 10.77.0.1 22'
-exec ip netns exec ${lab.namespaceOf('alpha')} sh -c "$(printf %s "$2" | sed 's|${gamma}|${alpha}|g')"
+sed -u 's|${gamma}|${alpha}|g' | ip netns exec ${lab.namespaceOf('alpha')} sh -c "$2"
 `;
   writeFileSync(`${alpha}/baton`, `#!/bin/sh\nexec '${process.execPath}' '${BATON}' "$@"\n`, { mode: 0o755 });
   writeFileSync(`${alpha}/ssh`, ssh, { mode: 0o755 });

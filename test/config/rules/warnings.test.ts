@@ -81,3 +81,14 @@ describe('a floating address', () => {
     expect(configWarningsWith(hosts).filter((text) => text.startsWith('packages'))).toEqual([]);
   });
 });
+
+test.each([
+  ['{}', true],
+  ['{ heartbeat: public }', false],
+])('whether a package on a second network %s gets advice on heartbeats is %s', (net, isWarned) => {
+  const warnings = configWarningsWith([
+    ['{ heartbeat: private }', net],
+    ['net: public }', 'net: public }, { address: 10.78.0.100 }'],
+  ]);
+  expect(warnings.join().includes('set heartbeat: public on network private1')).toBe(isWarned);
+});
