@@ -1,5 +1,5 @@
 /** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
-import { arbiterHosts } from '../../core/configured/arbiter-location.js';
+import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
@@ -83,6 +83,10 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
   const gone = Object.fromEntries(Object.keys(first!.cluster).map((key) => [key, undefined]));
   const file = { ...gone, ...second!.cluster };
   const newNodes = next.cluster.nodes.filter(({ name }) => !now.cluster.nodes.some((node) => node.name === name));
+  // A renamed node has the addresses of its former self, and starts only after the change.
+  const renamed = newNodes.filter(({ nets }) =>
+    nets.some(({ addresses }) => addresses.some(({ address }) => nodeWithAddress(now.cluster, address))),
+  );
   const on = now.node ?? now.cluster.nodes[0]!.name;
   const commands = [...moves.map((words) => words.join(' ')), APPLY];
   return {
@@ -93,6 +97,7 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
       fences: { ...first!.topology.fences, ...second!.topology.fences },
     },
     cluster: first!.cluster,
+    before: [...scenario.before, ...renamed.map(({ name }) => `power-off ${name}`)],
     files: { next: file },
     differs: Object.fromEntries(newNodes.map(({ name }) => [name, file])),
     steps: commands.map((command) => ({ at: fromMs, do: `${on}: ${command}`, exit: 0 })),

@@ -6,6 +6,7 @@ import { simulateConfigChange } from '../../../src/simulation/what-if/config-cha
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
 import { simulateFaults } from '../../../src/simulation/what-if/simulation-run.js';
 import { situationFromSample } from './sample.js';
+import { whatIfInputFromConfig } from '../../../src/simulation/what-if/situation.js';
 
 const situation = situationFromSample('cured');
 
@@ -40,3 +41,22 @@ test.each([false, true])(
     expect(write.mock.calls).toEqual(isJson ? [] : lines);
   },
 );
+
+test('the renaming of a standby is simulated, although both names have the same address', async () => {
+  const pairWith = (standby: string) =>
+    whatIfInputFromConfig(
+      `cluster: shop
+key: /etc/baton/cluster.key
+quorum: none
+nets: { public: { heartbeat: public, targets: [10.77.0.254] } }
+nodes:
+  alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+  ${standby}: { public: { primary: eth0, address: 10.77.0.2/24 } }
+packages: { web: { nodes: [alpha, ${standby}], resources: [{ address: 10.77.0.100, net: public }] } }
+`,
+      'cluster.yaml',
+    );
+  expect(await simulateConfigChange(pairWith('beta'), pairWith('lb2'), [])).toMatchObject([
+    { to: { node: 'alpha' }, outageMs: 0 },
+  ]);
+});
