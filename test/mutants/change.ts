@@ -262,7 +262,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/mac/mac-test.ts',
-        find: '    if (barred.includes(floating.prefix.address)) continue;\n',
+        find: '    if (barred.includes(floating.id)) continue;\n',
         replace: '',
       },
     ],

@@ -3,6 +3,25 @@ import type { Mutant } from './mutant.js';
 
 export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
   {
+    name: 'own-clients-ignored',
+    plants: 'an interface is blamed once its peer hears another host, although it receives frames itself',
+    edits: [
+      {
+        file: 'src/core/health/interfaces/other-hosts.ts',
+        find: 'heardAt <= silentFrom +',
+        replace: 'heardAt === nic.hostHeardAt || heardAt <= 0 *',
+      },
+      {
+        file: 'src/core/health/interfaces/other-hosts.ts',
+        find: '= isRefuted(context, nic)',
+        replace: '= !isAlone(context, nic)',
+      },
+    ],
+    caughtBy: ['S10'],
+    aim: 'no-targets',
+    seed: 8,
+  },
+  {
     name: 'saturation-blamed',
     plants: 'frames that a full queue drops count against the interface',
     edits: [
