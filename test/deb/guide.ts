@@ -16,7 +16,7 @@ import { ADDRESS, type DebTestStep } from './life-cycle.js';
 import type { DebianTestSite } from './site.js';
 
 /** In these sections, the address is not in service, or the reader causes a failure. Every other section must lose no request. */
-const UNPLANNED = /^(?:Installing|Starting the first server|Testing|Removing the whole cluster)/;
+const UNPLANNED = /^(?:Installing|Starting the first server|Testing|Shut everything down|Removing the whole cluster)/;
 
 /** Each request has its own connection, and fails before TCP would repeat a lost SYN. */
 const CLIENT = [

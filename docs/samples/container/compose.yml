@@ -1,5 +1,5 @@
 # Runs batond on one server. The manual's page "Containers" explains the steps.
-# Not tested: Docker. The test uses Podman and podman-compose.
+# The automated test uses Podman and podman-compose.
 services:
   baton:
     image: localhost/baton
