@@ -27,6 +27,7 @@ export function quorumWaitWords({ code, voters, seconds, hasTargets, command }: 
     case 'state-directory':
       return waiting('for the state directory to become writable');
     case 'ping-target':
+      if (voters.length === 0) return waiting(hasTargets ? 'until a ping target answers' : 'for its network');
       return waiting(
         `until ${hasTargets ? 'a ping target answers and ' : ''}${names} either comes online or is known to be offline`,
       );
