@@ -1,5 +1,5 @@
 # A pair of NAT gateways whose connections survive a failover. The folder nat-gateway contains the firewall rules, the
-# configuration of conntrackd, and the script. See docs/recipes/nat-gateway.md.
+# configuration of conntrackd, and the script. docs/recipes/nat-gateway.md adds IPv6, and needs no arbiter.
 cluster: gateway
 key: /etc/baton/cluster.key
 nets:

@@ -13,6 +13,7 @@ import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
+import { gatewayBench } from './gateway.js';
 import { unitCrashBench } from './unit-crash.js';
 import { dnsBench } from './dns.js';
 import { duelBench } from './duel/bench.js';
@@ -58,6 +59,7 @@ const BENCHES: Record<string, Bench> = {
   'unit-crash': unitCrashBench,
   moves: movesBench,
   dns: dnsBench,
+  gateway: gatewayBench,
   routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,

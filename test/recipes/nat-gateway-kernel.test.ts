@@ -2,7 +2,7 @@
  * Runs docs/samples/nat-gateway.yaml and its files with Debian's conntrackd. Only paths are replaced, because both nodes
  * share one file system. Each test continues from the last.
  *
- * Proves: docs/recipes/nat-gateway.md, docs/samples/nat-gateway.yaml, docs/samples/nat-gateway/conntrackd-role
+ * Proves: docs/samples/nat-gateway.yaml, docs/samples/nat-gateway/conntrackd-role
  * Proves: docs/samples/nat-gateway/conntrackd.conf, docs/samples/nat-gateway/nftables.conf
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -39,7 +39,7 @@ while True:
     else: echo(connections[::2])`;
 const reason = reasonToSkip('conntrackd', 'etcd', 'python3');
 
-describe.skipIf(reason !== null)(`the NAT gateway recipe ${reason ?? ''}`, () => {
+describe.skipIf(reason !== null)(`the NAT gateway sample ${reason ?? ''}`, () => {
   const lab = new SampleLab();
   let folder: string;
   let client: BackgroundProcess;

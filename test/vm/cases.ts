@@ -6,6 +6,7 @@ import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
 import { HOST_POLICY_CASE } from './host-policy-case.js';
 import { LAG_CASES } from './lag-case.js';
+import { GATEWAY_CASE } from './recipe/gateway-case.js';
 import { NFS_CASES } from './recipe/nfs-cases.js';
 import { POSTGRESQL_CASE } from './recipe/postgresql-case.js';
 import { WATCHDOG_CASE } from './watchdog-case.js';
@@ -41,6 +42,7 @@ export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   DRBD_CASE,
   ...NFS_CASES,
   POSTGRESQL_CASE,
+  GATEWAY_CASE,
 ];
 
 /** The names that `npm run test:vm` accepts. */

@@ -55,8 +55,8 @@ export function rootDisk(root: string, kernel: GuestKernel): string {
   return join(folder, 'root.img');
 }
 
-/** Fills `folder` with baton and Node.js, and returns a disk with the same files. */
-export function batonDisk(folder: string): string {
+/** Fills `folder` with baton and Node.js. */
+export function writeBatonFiles(folder: string, v8Flags: readonly string[]): void {
   const image = new Image();
   addBaton(image);
   image.file('node', realpathSync(process.execPath));
@@ -64,7 +64,12 @@ export function batonDisk(folder: string): string {
   image.writeTo(folder);
   // V8 accepts a code cache only under the flags with which it was made.
   const precompile = `(await import('${join(folder, 'baton/bin/bundle.mjs')}')).precompile()`;
-  execFileSync(process.execPath, [V8_FLAG, '--input-type=module', '--eval', precompile]);
+  execFileSync(process.execPath, [...v8Flags, '--input-type=module', '--eval', precompile]);
+}
+
+/** Fills `folder` with baton and Node.js, and returns a disk with the same files. */
+export function batonDisk(folder: string): string {
+  writeBatonFiles(folder, [V8_FLAG]);
   makeFileSystem(folder, `${folder}.img`, '500M');
   return `${folder}.img`;
 }

@@ -11,11 +11,12 @@ export async function waitUntil(
   what: string,
   isDone: () => Promise<boolean> | boolean,
   withinMs = PATIENCE_MS,
+  everyMs = 2000,
 ): Promise<void> {
   const until = performance.now() + withinMs;
   while (!(await isDone())) {
     if (performance.now() > until) throw new Error(`It took more than ${withinMs / 1000} s until ${what}.`);
-    await sleep(2000);
+    await sleep(everyMs);
   }
 }
 
@@ -76,10 +77,18 @@ export class Guest extends LabHost {
     await this.#machine?.end();
   }
 
-  /** Shuts the guest down cleanly, and boots it again. */
-  async reboot(): Promise<void> {
+  async setCarrier(card: number, up: boolean): Promise<void> {
+    await this.#machine!.do('set_link', { name: `card${card}`, up });
+  }
+
+  async shutDown(): Promise<void> {
     await this.run('systemd-run --quiet --no-block systemctl reboot');
     await waitUntil(`${this.name} has shut down`, () => !this.isOn);
+  }
+
+  /** Shuts the guest down cleanly, and boots it again. */
+  async reboot(): Promise<void> {
+    await this.shutDown();
     await this.powerOn();
   }
 }
