@@ -14,7 +14,7 @@ topology:
     alpha: { eth0: lan, eth1: lan, eth2: dmz, eth3: wan }
     beta: { eth0: lan, eth1: lan, eth2: dmz, eth3: wan }
   clients:
-    pc: { switch: lan, addresses: [10.77.0.254/24, 'fd77::fe/64'], probes: ['fe80::1'] }
+    pc: { switch: lan, addresses: [10.77.0.254/24, 'fd77::fe/64'], probes: ['fe80::1', 10.77.0.100] }
     server: { switch: dmz, addresses: [10.78.0.254/24, 'fd78::fe/64'], probes: ['fe80::1'] }
     provider: { switch: wan, addresses: ['fe80::1/64'] }
     arbiter: { switch: lan, addresses: [10.77.0.9/24] }
@@ -37,7 +37,7 @@ cluster:
   packages:
     office:
       nodes: [alpha, beta]
-      resources: [{ address: 'fe80::1/64', net: lan }]
+      resources: [{ address: 'fe80::1/64', net: lan }, { address: 10.77.0.100, net: lan }]
     servers:
       nodes: [beta, alpha]
       resources: [{ address: 'fe80::1', net: dmz, mac: '02:ba:73:00:00:64' }]
@@ -63,7 +63,10 @@ steps:
       noAlarms:
         alpha: [address-conflict, address-in-use, rival-manager]
         beta: [address-conflict, address-in-use, rival-manager]
-until: 23s
+  - at: 22s
+    do: 'beta: package move office --to alpha'
+    expect: { within: 3s, holder: { office: alpha, servers: alpha }, answers: ['fe80::1', 10.77.0.100] }
+until: 26s
 always:
   outage:
     'fe80::1': { simulator: 1100ms, kernel: 2s }

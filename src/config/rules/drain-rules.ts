@@ -42,8 +42,8 @@ function whyDrainIsUnusable(
     return `the nodes must forward packets to each other during a drain, and network ${unrelayed.name} has relay: false, so a planned move ends the open connections; remove one of the two keys`;
   if (resources.some((resource) => resource.kind === 'address' && resource.mac !== undefined))
     return `a virtual IP of package ${name} has its own MAC address, which only one node can use at a time; remove the mac key or the drain key`;
-  if (resources.some((resource) => resource.kind === 'address' && isLinkLocal(resource.address.address)))
-    return `package ${name} has a link-local virtual IP, which cannot be relayed; remove the drain key`;
+  if (resources.every((resource) => resource.kind !== 'address' || isLinkLocal(resource.address.address)))
+    return `package ${name} has only link-local virtual IPs, which cannot be relayed; remove the drain key`;
   if (answers === 'in-order')
     return 'the virtual IPs can only be relayed together, and answers: in-order starts them one by one; remove one of the two keys';
   const dependent = packages.find((other) => other.dependsOn.includes(name));

@@ -1,7 +1,7 @@
 /** A configured floating address. Every node knows all of them, whichever node holds them. */
 import { memoizeByObject } from '../base/computed-once.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { samePrefix, withZone } from '../wire/ip.js';
+import { samePrefix, withZone, isLinkLocal } from '../wire/ip.js';
 import type { Address } from '../input.js';
 import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from './identity.js';
 
@@ -68,6 +68,13 @@ export function findFloatingAddress(cluster: Cluster, id: string): FloatingAddre
 
 export function floatingAddressesOfPackage(cluster: Cluster, name: string): readonly FloatingAddress[] {
   return floatingIndex(cluster).byPackage.get(name) ?? [];
+}
+
+const withoutLinkLocal = memoizeByObject((all: readonly FloatingAddress[]) => all.filter(({ id }) => !isLinkLocal(id)));
+
+/** Omits the link-local addresses, for the mechanisms that cannot name a zone: relays, connection resets and peers' probes. */
+export function routableAddressesOfPackage(cluster: Cluster, name: string): readonly FloatingAddress[] {
+  return withoutLinkLocal(floatingAddressesOfPackage(cluster, name));
 }
 
 const groupedByNet = memoizeByObject(

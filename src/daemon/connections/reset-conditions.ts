@@ -8,8 +8,7 @@ import { memoizeByObject } from '../../core/base/computed-once.js';
 import { compareVersions, type Placement } from '../../core/membership/replication/cluster-state.js';
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
-import { isLinkLocal } from '../../core/wire/ip.js';
+import { routableAddressesOfPackage } from '../../core/takeover/floating-address.js';
 
 /** A package whose connections are reset when it moves. */
 export interface ResetPackage {
@@ -26,7 +25,7 @@ export interface ResetPackage {
 export const resetPackages = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ResetPackage> => {
   const packages = new Map<string, ResetPackage>();
   for (const { name, nodes, resetConnections, providerAddresses = [] } of cluster.packages) {
-    const floating = floatingAddressesOfPackage(cluster, name).filter(({ id }) => !isLinkLocal(id));
+    const floating = routableAddressesOfPackage(cluster, name);
     if (resetConnections === false || floating.length === 0) continue;
     const addresses = floating.map(({ prefix }) => prefix.address);
     const burstKeys = floating.map(({ net, prefix }) => burstKey(net, prefix.address));

@@ -4,7 +4,7 @@
  */
 import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
-import { ipFamily } from '../../wire/ip.js';
+import { ipFamily, isLinkLocal } from '../../wire/ip.js';
 import type { PathTestResult, RelayPath } from '../../wire/path-test.js';
 
 interface RelayPathFailure {
@@ -28,7 +28,9 @@ export function relayPathKey({ from, to, net, family, drains }: RelayPath): stri
 export function relayPathsOf({ resources, drainMs }: Package, from: string, to: string): RelayPath[] {
   const drains = drainMs !== undefined;
   return resources.flatMap((it) =>
-    it.kind === 'address' ? { from, to, net: it.net, family: ipFamily(it.address.address), drains } : [],
+    it.kind === 'address' && !isLinkLocal(it.address.address)
+      ? { from, to, net: it.net, family: ipFamily(it.address.address), drains }
+      : [],
   );
 }
 

@@ -46,7 +46,7 @@ function whyConfigForbidsRelay({ cluster }: NodeEnvironment, pkg: Package): stri
   );
   if (unrelayed !== undefined) return `network ${unrelayed.name} is configured with "relay: false"`;
   if (addresses.some(({ mac }) => mac !== undefined)) return 'a virtual IP of the package has its own MAC address';
-  if (addresses.some(({ address }) => isLinkLocal(address.address))) return 'a virtual IP of the package is link-local';
+  if (addresses.every(({ address }) => isLinkLocal(address.address))) return 'all of its virtual IPs are link-local';
   if (addresses.length < pkg.resources.length && pkg.drainMs === undefined) return 'the package has programs';
   if (pkg.answers === 'in-order') return 'the package is configured with "answers: in-order"';
   if (pkg.dependsOn.length > 0 || namesWithDependents(cluster.packages).has(pkg.name))

@@ -9,7 +9,6 @@
  */
 import { isRoutedNet } from '../../configured/routed.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import { isLinkLocal } from '../../wire/ip.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
@@ -18,7 +17,7 @@ import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import { isOtherOwnMac, isOwnMac, ownMacs } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, floatingNets, findFloatingAddress } from '../floating-address.js';
+import { floatingNets, findFloatingAddress, routableAddressesOfPackage } from '../floating-address.js';
 import { macOfInterface } from '../mac/macvlan.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
@@ -43,9 +42,8 @@ const RETRY_DELAY_MAX_MS: Ms = 60_000;
 export function startAddressVerification({ env, state, now }: TakeoverContext, name: string): void {
   const { unconfirmed } = state.floating.verification;
   const counts = countsOf(unconfirmed);
-  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
-    // A request does not name the network, so a peer could not tell where to probe for a link-local address.
-    if (isRoutedNet(env.cluster, net) || isLinkLocal(prefix.address)) continue;
+  for (const { net, prefix } of routableAddressesOfPackage(env.cluster, name)) {
+    if (isRoutedNet(env.cluster, net)) continue;
     if (!(prefix.address in unconfirmed)) counts.set(name, (counts.get(name) ?? 0) + 1);
     unconfirmed[prefix.address] = { package: name, since: now, tries: 0, askAt: now, others: [] };
     state.floating.verification.askAt = now;
@@ -152,7 +150,7 @@ function confirm(context: TakeoverContext, address: string, by: string): void {
   if (open === undefined) return;
   stopVerifying(context, address);
   if (countsOf(unconfirmed).has(open.package)) return;
-  const addresses = floatingAddressesOfPackage(env.cluster, open.package).filter(({ id }) => !isLinkLocal(id)).length;
+  const addresses = routableAddressesOfPackage(env.cluster, open.package).length;
   const evidence = { by, addresses, lastMs: Math.round((now - open.since) * 1000) / 1000, tries: open.tries };
   logEvent(context, { event: 'announce-confirmed', package: open.package, cause: 'sighted', evidence });
 }

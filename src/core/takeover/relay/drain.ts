@@ -9,7 +9,7 @@ import type { PackageStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage } from '../floating-address.js';
+import { routableAddressesOfPackage } from '../floating-address.js';
 import { packageOfRelayId, relayId, type OutgoingRelay, type RelayState } from './state.js';
 
 const COUNT_INTERVAL_MIN_MS: Ms = 250;
@@ -24,7 +24,7 @@ export function askAboutConnections(
   relay: OutgoingRelay,
   does: DrainAction['does'],
 ): void {
-  const floating = floatingAddressesOfPackage(env.cluster, name);
+  const floating = routableAddressesOfPackage(env.cluster, name);
   const addresses = floating.map(({ prefix }) => prefix.address);
   const peerAddresses = env.cluster.nodes
     .find((node) => node.name === relay.peer)!

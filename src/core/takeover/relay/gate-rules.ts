@@ -1,7 +1,7 @@
 /** Translates the relayed moves into the rules that the gate needs for them. */
 import type { GateRelay } from '../../io/relay.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage } from '../floating-address.js';
+import { floatingAddressesOfPackage, routableAddressesOfPackage } from '../floating-address.js';
 import { isJobServing, jobNeedsAddresses } from '../floating/job.js';
 import { areAddressesInPlace } from '../floating/placing.js';
 import { activeNicForNet, otherObservedNics } from '../own-nets.js';
@@ -13,7 +13,7 @@ import { rulesIn } from './written-rules.js';
 type Rule = Pick<GateRelay, 'step' | 'drains' | 'returns'>;
 
 export function netsOfPackage({ env }: TakeoverContext, name: string): string[] {
-  return [...new Set(floatingAddressesOfPackage(env.cluster, name).map(({ net }) => net))];
+  return [...new Set(routableAddressesOfPackage(env.cluster, name).map(({ net }) => net))];
 }
 
 /** Returns this node's active interface on the network with its MAC address, or null if there is none. */
@@ -51,7 +51,7 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
   const wanted: GateRelay[] = [];
   const add = (name: string, relay: OutgoingRelay | IncomingRelay, rule: Rule | null): void => {
     if (rule === null || relay.isRefused) return;
-    const all = floatingAddressesOfPackage(env.cluster, name);
+    const all = routableAddressesOfPackage(env.cluster, name);
     // Rule M8: on the active interface, the tracking rules of a move back also return the segments.
     const outgoing = state.relays?.outgoing[name];
     const isTracking = outgoing !== undefined && sourceRule(context, name, outgoing)?.returns === true;
