@@ -11,6 +11,8 @@ type Program = (typeof PROGRAMS)[number];
 
 const SLOWER_MAX = 1.1;
 const GIVE_UP_MS = 5000;
+/** The prober reports no shorter gap. */
+const GAP_MIN_MS = 5;
 /** With priority 100, VRRP waits 3.61 intervals for its master, which matches baton's timeout of one second. */
 const ADVERT_MS = 280;
 
@@ -92,7 +94,8 @@ class Contender {
     const until = monotonicMs() + GIVE_UP_MS;
     while (monotonicMs() < until) {
       await sleep(200);
-      if (this.#isOnline() && (this.#site.active ?? active) !== active) return this.#longestGapMs(from);
+      if (this.#isOnline() && (this.#site.active ?? active) !== active)
+        return Math.max(GAP_MIN_MS, this.#longestGapMs(from));
     }
     return Infinity;
   }
@@ -159,7 +162,7 @@ export const gatewayBench: Bench = {
     }
     const rows = outages.map((row) => [row.fault, ...PROGRAMS.map((program) => describeOutages(row[program]))]);
     const title =
-      'Outage in ms of the slower address family, for a client that pings through the gateway: median (range)';
+      'Outage in ms of the slower address family, for a client that pings through the gateway: median (range); 5 stands for less, too';
     return {
       figures: { outages },
       text: ['', title, '', ...formatBenchTable([['fault', ...PROGRAMS], ...rows])],

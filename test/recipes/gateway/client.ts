@@ -41,8 +41,6 @@ export class GatewayClient {
       const { text } = await standby.host.try('conntrackd -e');
       return text.match(/ESTABLISHED.*dport=80 /g)?.length === INTERNET.length;
     });
-    // Without tcp_loose, the kernel does not adopt a connection that conntrackd has not transferred.
-    await standby.host.run('sysctl net.netfilter.nf_conntrack_tcp_loose=0');
     await FAULTS[fault].inject(active);
     await site.until(`${standby.host.name} takes over after ${fault}`, () => site.active === standby);
     await this.assertOnline();

@@ -37,7 +37,9 @@ describe.skipIf(reason)(`the gateway recipe ${reason ?? ''}`, { timeout: LONG },
   test("neither server mistakes the provider's fe80::1 for its own, or lets its link-local route expire", async () => {
     for (const { host } of site.servers) {
       expect(await host.run('baton check --host')).not.toContain('fe80::1');
-      expect(await host.run('ip -6 route show fe80::/64 dev eth0')).toBe('fe80::/64 proto kernel metric 256 pref medium');
+      expect(await host.run('ip -6 route show fe80::/64 dev eth0')).toBe(
+        'fe80::/64 proto kernel metric 256 pref medium',
+      );
     }
   });
 
@@ -84,7 +86,12 @@ test.skipIf(reason)('with one public address, a client survives the same faults'
   const client = new GatewayClient(site);
   const routes = RECIPE.match(/- route: .*/g)!.map((route) => `\n      ${route}`);
   await site.setUp();
-  await site.startBaton(RECIPE.replace(/(?<=eth1), address: \S+/g, '').replace(/- script: .*/, `$&${routes.join('')}`));
+  await site.startBaton(
+    RECIPE.replace(/(?<=eth1), address: \S+/g, '').replace(
+      /::100\/64', net: wan }/,
+      `$&${routes.join('')}\n    exclusive: false`,
+    ),
+  );
   await client.startDownloads();
   for (const fault of ALL_FAULTS) await client.survive(fault);
 });

@@ -146,9 +146,7 @@ export class GatewaySite {
     try {
       await (this.#options.inGuests ? waitUntil(what, isDone) : waitUntil(what, isDone, 90_000, 250));
     } catch (error) {
-      const logs = await Promise.all(
-        this.servers.map(({ host }) => host.try(DIAGNOSE)),
-      );
+      const logs = await Promise.all(this.servers.map(({ host }) => host.try(DIAGNOSE)));
       throw new Error([(error as Error).message, ...logs.map(({ text }) => text)].join('\n\n'), { cause: error });
     }
   }
