@@ -222,6 +222,8 @@ export function nicsWithCarrier(state: HealthState, net: NetState): NicState[] {
 }
 
 export interface DefaultRouteState {
+  /** Set while only packages have added such a route. */
+  isOfPackage?: true;
   /** The gateways of the default routes, as last observed. */
   via: string[];
   /** The NICs of the default routes, as last observed. */

@@ -2,9 +2,9 @@
  * Raises an alarm if this node can no longer reach other subnets. That is the case if a default route has disappeared
  * from all NICs, or if the gateways of all remaining ones are ping targets that answer no NIC. The cause may be
  * intentional or beyond repair from here, but remote clients are cut off either way. A route that is already missing
- * when the daemon starts is assumed to be intentional.
+ * when the daemon starts is assumed to be intentional, and a package's route leaves with its package.
  */
-import type { Ms, NicObservation, Route } from '../../input.js';
+import { type Ms, type NicObservation, type Route, PACKAGE_ROUTE_PROTOCOL } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { targetsOnBridgedNet } from '../poller/bridged.js';
 import { findMissingRoutes } from './client-routes.js';
@@ -25,12 +25,18 @@ interface DefaultRoute {
   key: string;
   nic: string;
   gateway: string | undefined;
+  isOfPackage: boolean;
 }
 
 const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
-  routes.filter(isDefault).map(({ family, table, gateway, nextHops }) => {
+  routes.filter(isDefault).map(({ family, table, gateway, nextHops, protocol }) => {
     const ownHop = nextHops?.find((hop) => hop.nic === nic);
-    return { key: `${family} ${table}`, nic, gateway: gateway ?? ownHop?.gateway };
+    return {
+      key: `${family} ${table}`,
+      nic,
+      gateway: gateway ?? ownHop?.gateway,
+      isOfPackage: protocol === PACKAGE_ROUTE_PROTOCOL,
+    };
   }),
 );
 
@@ -44,7 +50,7 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
   const found: Record<string, DefaultRoute[]> = {};
   for (const nic in env.host)
     for (const route of defaultRoutesOver(env.host[nic]!)) (found[route.key] ??= []).push(route);
-  for (const key in found) state.waysOut[key] ??= { via: [], since: null };
+  for (const key in found) state.waysOut[key] ??= { via: [], since: null, isOfPackage: true };
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
   const missing = findMissingRoutes(
     context,
@@ -67,8 +73,9 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
   const known = state.waysOut[key]!;
   if (routes.length > 0) known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
   if (routes.length > 0) known.nics = routes.map(({ nic }) => nic);
+  if (routes.some(({ isOfPackage }) => !isOfPackage)) delete known.isOfPackage;
   const isLost = routes.length === 0;
-  const mayWork = !isLost && !routes.every((route) => isGatewaySilent(context, route));
+  const mayWork = isLost ? known.isOfPackage : !routes.every((route) => isGatewaySilent(context, route));
   known.since = mayWork ? null : (known.since ?? now);
   const about = `no-way-out ${key}`;
   if (known.since === null) return clearAlarm(context, about);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
 import { updateDefaultRouteAlarms } from '../../../../src/core/health/routes/default-route.js';
-import type { Ms, Route } from '../../../../src/core/input.js';
+import { type Ms, type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
 
 /** Creates a node with IPv4 and IPv6 default routes through eth0, which are checked every second. */
@@ -47,6 +47,14 @@ describe('default route monitoring', () => {
     pass(1000);
     remove(({ destination, table }) => destination === '::/0' || table === 77);
     expect(pass(6000)).toHaveLength(2);
+  });
+
+  it("a package's default route may leave, while the host's own may not", () => {
+    const { kernel, pass, remove } = node();
+    kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!.protocol = PACKAGE_ROUTE_PROTOCOL;
+    pass(1000);
+    remove(({ destination }) => destination.endsWith('/0'));
+    expect(pass(10_000)).toEqual([expect.stringContaining('IPv6')]);
   });
 
   it('no alarm is raised for a default route that never existed', () => {
