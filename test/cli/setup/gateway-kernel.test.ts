@@ -92,6 +92,8 @@ describe.skipIf(!asRoot)('a gateway pair (needs root)', { timeout: 200_000 }, ()
     await Promise.all([FAR_4, FAR_6].map(reaches));
     expect(await servers.lostPingsDuring(() => servers.succeed('beta', 'baton join alpha'), FAR_4)).toBe(0);
     expect(await servers.succeed('beta', 'cat $BATON_CONFIG')).toContain('wan: { primary: ens4 }');
+    // A node reports a lost default route after 5 s, but must not miss one that has left with its package.
+    await servers.succeed('alpha', 'baton package move vip --to beta && sleep 7 && baton package move vip --to alpha');
     powerOffAlpha();
     await Promise.all([FAR_4, FAR_6].map(reaches));
   });
