@@ -1,6 +1,7 @@
 /** Measures the faults of the gateway recipe with baton, and with keepalived in its place. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compileProber, monotonicMs, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';
+import { activePairs } from '../keepalived/comparison.js';
 import { FAULT_NAMES, FAULTS, GatewaySite, INTERNET, type Fault, type FaultName } from '../recipes/gateway/site.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
@@ -59,6 +60,7 @@ class Contender {
 
   constructor(readonly program: Program) {
     this.#site = new GatewaySite({ suffix: program === 'baton' ? '' : '-vrrp' });
+    activePairs.add(this);
   }
 
   async start(): Promise<void> {

@@ -13,7 +13,7 @@ const KEEPALIVED_REACTS_MS = 6000;
 /** Pairs that still disagree when nothing has changed for this long are reported as different. */
 const GIVE_UP_MS = 30_000;
 
-export const activePairs = new Set<Pair>();
+export const activePairs = new Set<Pick<Pair, 'destroy'>>();
 
 export interface Comparison {
   /** The differences that the manual does not list. */
