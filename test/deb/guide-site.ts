@@ -51,6 +51,8 @@ export class GuideSite extends TutorialReader {
       echo '${HOSTS_FILE}' > /etc/hosts; : > /etc/resolv.conf
       for nic in ${GUIDE_NICS.join(' ')}; do ip link set $nic down; done; ip address flush eth0; ifup eth0
       echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/assume-yes
+      # These settings only make the installations faster.
+      rm -f /var/lib/man-db/auto-update; echo force-unsafe-io > /etc/dpkg/dpkg.cfg.d/unsafe-io
       [ -e /srv/shared/id_ed25519 ] || ssh-keygen -q -t ed25519 -N '' -f /srv/shared/id_ed25519
       mkdir -p .ssh; cp /srv/shared/id_ed25519* .ssh; cp .ssh/id_ed25519.pub .ssh/authorized_keys
       echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" > .ssh/known_hosts`);
