@@ -1,10 +1,9 @@
 /** Checks the limits in docs/reference/limits.md. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { parseMetadata } from '../drivers/agent/metadata.js';
 import { readDurableState } from '../drivers/linux/storage/state-store.js';
 import { RemoteShell } from '../src/cli/remote-shell.js';
@@ -14,10 +13,10 @@ import { MIB, readRegularFile, readRegularFileSync } from '../src/config/reading
 import { readTextFile } from '../src/config/reading/text-file.js';
 import { loadScenario } from '../src/simulation/load.js';
 import { openRecording } from '../src/simulation/replay/recording-file.js';
+import { directoryForSuite } from './kit/scoped-directory.js';
 
 vi.setConfig({ testTimeout: 60_000 });
-const folder = mkdtempSync(join(tmpdir(), 'baton-limits-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('limits');
 
 function file(name: string, content: string | number): string {
   const path = join(folder, name);

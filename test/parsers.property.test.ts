@@ -1,9 +1,8 @@
 /** Seeded property tests for baton's own text parsers. The binary formats have theirs beside their other tests. */
 import fc from 'fast-check';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { parseMetadata } from '../drivers/agent/metadata.js';
 import { formatRoute, parseRoute } from '../drivers/route-text.js';
@@ -17,10 +16,10 @@ import { decodeTextFile } from '../src/config/reading/text-file.js';
 import { parseYamlDocument, YamlDocumentError } from '../src/config/reading/yaml-reader.js';
 import { formatConfigDuration, parseDuration } from '../src/config/values/duration.js';
 import { formatRecordingLine, parseRecordingLine, type RecordedInput } from '../src/core/io/recording.js';
+import { directoryForSuite } from './kit/scoped-directory.js';
 
 vi.setConfig({ testTimeout: 60_000 });
-const folder = mkdtempSync(join(tmpdir(), 'baton-parsers-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('parsers');
 
 function forAll<T>(values: fc.Arbitrary<T>, check: (value: T) => void, numRuns = 200): void {
   fc.assert(

@@ -1,21 +1,11 @@
 /** The released versions of baton. Each is built once from this repository's history into `node_modules/.cache`, with today's dependencies. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-} from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { packageRoot } from '../src/config/version.js';
+import { createTempDirectory, removeDirectory } from './kit/directory.js';
 
 const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20', '0.3.0': 'c4aa677', '0.4.0': 'd694ee1', '0.5.0': '6e75b0e' };
 export type Release = keyof typeof COMMITS;
@@ -99,7 +89,7 @@ export function buildRelease(release: Release = '0.1.0'): string {
   const program = join(home, 'bin/baton.js');
   if (existsSync(home)) return program;
   mkdirSync(dirname(home), { recursive: true });
-  const scratch = mkdtempSync(`${home}-unfinished-`);
+  const scratch = createTempDirectory('unfinished', dirname(home));
   try {
     // The processes that drop their privileges must be able to read the release.
     chmodSync(scratch, 0o755);
@@ -108,7 +98,7 @@ export function buildRelease(release: Release = '0.1.0'): string {
   } catch (error) {
     if (!existsSync(home)) throw error;
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    removeDirectory(scratch);
   }
   return program;
 }

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 
 TESTS=(
   test/drivers/linux/{native/crypto,native/socket-kernel,interfaces/carrier-kernel,sockets/heartbeat-sockets-kernel,serial-kernel}.test.ts
-  test/drivers/agent/{launcher,runner,check-runner}.test.ts
+  test/drivers/agent/{launcher,runner-slow,check-runner}.test.ts
   test/drivers/keeper/keeper-kernel.test.ts
   test/drivers/arbiter/disk-kernel.test.ts
   test/daemon/busy-device-kernel.test.ts

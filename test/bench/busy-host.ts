@@ -7,12 +7,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { Control } from '../../src/client/control.js';
+import { waitUntil } from '../kit/wait.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { HOST_LOADS, type HostLoad } from './host-loads.js';
 import { parseCpuTimes, rssMb } from './idle.js';
 import { whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
 import { floatingAddresses, standbyNetwork } from './network.js';
-import { destroyLab, hasSwitchedTo, longestGap, startBenchLab, waitForLabCondition } from './outage.js';
+import { destroyLab, hasSwitchedTo, longestGap, startBenchLab, closelyFor } from './outage.js';
 import { findProgramPids } from './steadiness.js';
 import { formatBenchTable } from './table.js';
 import { takeoverTimings } from './takeover.js';
@@ -66,7 +67,7 @@ async function measureKernelStall(overS: number): Promise<number> {
 
 async function measureLoad(lab: NamespacesLab, program: Program, load: HostLoad, overS: number): Promise<Figures> {
   const shell = (script: string): string[] => ['env', `SIZE=${load.size}`, 'sh', '-ec', script];
-  await waitForLabCondition('service from alpha', lab, WITHIN_MS, () => lab.currentOwner(VIP) === 'alpha');
+  await waitUntil('service from alpha', () => lab.currentOwner(VIP) === 'alpha', closelyFor(WITHIN_MS));
   void runOn(lab, 'alpha', [process.execPath, '-e', SERVICE]);
   void runOn(lab, 'client', [process.execPath, '-e', CLIENT]);
   if ((await runOn(lab, 'alpha', shell(load.prepare ?? ''))) !== 0) throw new Error('the load could not be prepared');
@@ -99,7 +100,7 @@ async function measureOperations(lab: NamespacesLab): Promise<Figures> {
   if (lab.currentOwner(VIP) !== 'alpha') return figures;
   const cutAt = lab.now();
   await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
-  await waitForLabCondition('the interface failover', lab, WITHIN_MS, () => hasSwitchedTo(lab, 'eth1', cutAt));
+  await waitUntil('the interface failover', () => hasSwitchedTo(lab, 'eth1', cutAt), closelyFor(WITHIN_MS));
   await sleep(2000);
   return { ...figures, interfaceFailoverMs: longestGap(lab, cutAt, VIP) };
 }

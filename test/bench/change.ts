@@ -1,6 +1,7 @@
 /** Measures the effect on clients of applying a configuration file and of replacing the daemons one at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { waitUntil } from '../kit/wait.js';
 import { buildRelease } from '../release.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, type Bench } from './bench.js';
 import {
@@ -42,17 +43,16 @@ class Fixture {
   ) {}
 
   async waitUntilHealthy(): Promise<void> {
-    for (const end = this.lab.now() + HEALTHY_WITHIN_MS; this.lab.now() < end; await sleep(100)) {
+    const isHealthy = async (): Promise<boolean> => {
       const all = await Promise.all(INITIAL_NODES.map((node) => this.lab.status(node)));
-      const isWell = all.every(
+      return all.every(
         (status) =>
           status?.membership?.quorum &&
           status.peers.every(({ health }) => health === 'alive') &&
           status.packages.every(({ state }) => state === 'running'),
       );
-      if (isWell) return;
-    }
-    throw new Error('the cluster did not get well');
+    };
+    await waitUntil('the cluster is healthy', isHealthy, { withinMs: HEALTHY_WITHIN_MS, everyMs: 100 });
   }
 
   async measure(what: string, work: () => Promise<void>): Promise<void> {

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { addressPackage, connectionsNetwork, Endpoint, VIRTUAL_IPS } from '../daemon/connections/site.js';
-import { waitUntil } from './connections-wake-up.js';
+import { waitUntil } from '../kit/wait.js';
+import { PATIENCE } from './connections-wake-up.js';
 import { cpuSeconds, daemonIn, rssMb } from './idle.js';
 import { activeLabs, destroyLab } from './outage.js';
 
@@ -48,7 +49,11 @@ async function startCluster(lab: NamespacesLab, settings: object): Promise<void>
   lab.watchOnly([]);
   await lab.build(connectionsNetwork(nodes, { web: addressPackage(nodes, Object.values(VIRTUAL_IPS), settings) }));
   await Promise.all(nodes.map((node) => lab.startDaemon(node)));
-  await waitUntil('the package runs', () => lab.journal().some((it) => it.event === 'package' && it.to === 'running'));
+  await waitUntil(
+    'the package runs',
+    () => lab.journal().some((it) => it.event === 'package' && it.to === 'running'),
+    PATIENCE,
+  );
 }
 
 async function measureUsage(lab: NamespacesLab, node: string, forMs: number): Promise<Usage> {

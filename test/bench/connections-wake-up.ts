@@ -1,7 +1,6 @@
 /** Cuts the power of the active node while readers and psql wait for it, and measures when each of them notices. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { appendFileSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
@@ -14,6 +13,8 @@ import {
   runOn,
   VIRTUAL_IPS,
 } from '../daemon/connections/site.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil, type WaitOptions } from '../kit/wait.js';
 import { advertIntervalSeconds, whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
 import { activeLabs, destroyLab } from './outage.js';
 
@@ -44,10 +45,7 @@ export function whyWakeUpUnavailable(): string | null {
   return hasPostgres ? whyKeepalivedUnavailable() : 'PostgreSQL is not installed: apt-get install postgresql';
 }
 
-export async function waitUntil(what: string, isDone: () => boolean): Promise<void> {
-  for (const deadline = monotonicMs() + 30_000; !isDone(); await sleep(50))
-    if (monotonicMs() > deadline) throw new Error(`timed out while waiting until ${what}`);
-}
+export const PATIENCE: WaitOptions = { withinMs: 30_000 };
 
 function spawnOn(lab: NamespacesLab, host: string, command: string[]): ChildProcess {
   return spawn('ip', ['netns', 'exec', lab.namespaceOf(host), ...command], {
@@ -64,13 +62,13 @@ async function startPostgres(lab: NamespacesLab, folder: string): Promise<ChildP
   const options = ['-D', folder, '-h', '*', '-k', '', '-c', 'dynamic_shared_memory_type=mmap'];
   const server = spawnOn(lab, 'alpha', [...AS_NOBODY, postgresProgram('postgres'), ...options]);
   const isReady = `${postgresProgram('pg_isready')} -h 127.0.0.1 -U bench || true`;
-  await waitUntil('PostgreSQL is ready', () => runOn(lab, 'alpha', isReady).includes('accepting'));
+  await waitUntil('PostgreSQL is ready', () => runOn(lab, 'alpha', isReady).includes('accepting'), PATIENCE);
   return server;
 }
 
 export async function measureWakeUp(which: WakeUpCase): Promise<WakeUp> {
   const address = VIRTUAL_IPS[which.family];
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-postgres-'));
+  const folder = createTempDirectory('bench-postgres');
   const lab = new NamespacesLab();
   let server: ChildProcess | undefined;
   activeLabs.add(lab);
@@ -89,7 +87,7 @@ export async function measureWakeUp(which: WakeUpCase): Promise<WakeUp> {
   } finally {
     server?.kill('SIGQUIT');
     await destroyLab(lab);
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   }
 }
 
@@ -97,7 +95,7 @@ async function cutPower(lab: NamespacesLab, which: WakeUpCase): Promise<WakeUp> 
   const address = VIRTUAL_IPS[which.family];
   const host = which.hasFirewall ? 'far' : 'client';
   const has = (node: string): boolean => runOn(lab, node, `ip -o address show to ${address}`) !== '';
-  await waitUntil('only alpha has the address', () => NODES.filter(has).join() === 'alpha');
+  await waitUntil('only alpha has the address', () => NODES.filter(has).join() === 'alpha', PATIENCE);
   await Endpoint.serve(lab, 'alpha');
   const readers = await Endpoint.read(lab, host, address, READERS);
   const query = ['-X', '-h', address, '-U', 'bench', '-d', 'postgres', '-c', 'select pg_sleep(600)'];
@@ -112,10 +110,10 @@ async function cutPower(lab: NamespacesLab, which: WakeUpCase): Promise<WakeUp> 
     await lab.injectFault({ fault: 'power-off', node: 'alpha' });
     const takeover = () =>
       lab.announcements().find((it) => it.address === address && it.at >= cutAt && it.mac !== oldMac);
-    await waitUntil('another node announces the address', () => takeover() !== undefined);
+    await waitUntil('another node announces the address', () => takeover() !== undefined, PATIENCE);
     const takenAt = takeover()!.at + monotonicMs() - lab.now();
     const allNoticed = (): boolean => readers.endedAt.length === READERS && psqlAt !== null;
-    await waitUntil('the clients notice', () => allNoticed() || monotonicMs() > takenAt + WATCHED_MS);
+    await waitUntil('the clients notice', () => allNoticed() || monotonicMs() > takenAt + WATCHED_MS, PATIENCE);
     const readersMs = readers.endedAt.map((at) => at - takenAt);
     return { ...which, readersMs, psqlMs: psqlAt === null ? null : psqlAt - takenAt };
   } finally {

@@ -1,5 +1,5 @@
 /** Measures what the clients of the DNS recipe notice of a killed server and of a rolling reboot, with baton and with keepalived. */
-import { rmSync } from 'node:fs';
+import { removeDirectory } from '../kit/directory.js';
 import { buildBatonPackage, DNS_SERVERS, DnsPair, whyDnsPairUnavailable, type DnsServer } from '../recipes/dns-pair.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { activeLabs } from './outage.js';
@@ -73,7 +73,7 @@ export const dnsBench: Bench = {
           }
         }
     } finally {
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     }
     const rows = pairs.map(({ program, server, outagesMs, rebootQueries, rebootFailures }) => [
       `${server} with ${program}`,

@@ -1,9 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import {
   missedBudgets,
   computeSpread,
@@ -96,13 +94,13 @@ test('the benchmark networks are valid scenarios, and their fault descriptions p
 const noCompiler = spawnSync('cc', ['--version']).status !== 0;
 
 test.skipIf(noCompiler)('the minimal C program compiles and rejects invalid arguments (skipped without cc)', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'));
+  const folder = createTempDirectory('bench');
   try {
     const program = compileMinimalFailover(folder);
     const refused = spawnSync(program, ['eth0', 'eth1', '10.77.0.1', '-', 'now'], { encoding: 'utf8' });
     expect(refused).toMatchObject({ status: 2, stdout: '' });
     expect(spawnSync(program, ['lo', 'lo', 'x/24', '-', 'now']).status).toBe(2);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   }
 });

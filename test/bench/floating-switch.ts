@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { mountSmallStateDisk } from '../../drivers/namespaces/disk.js';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
+import { waitUntil } from '../kit/wait.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
 import { advertIntervalSeconds, whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
 import { floatingAddresses, standbyNetwork } from './network.js';
@@ -18,7 +19,7 @@ import {
   provokeCarrierEventDelay,
   hasSwitchedTo,
   destroyLab,
-  waitForLabCondition,
+  closelyFor,
 } from './outage.js';
 import { formatSpread, formatBenchTable } from './table.js';
 import { waitUntilAddressesStable } from './takeover.js';
@@ -71,7 +72,7 @@ async function cutPrimary(
   else await sleep(Math.random() * 1000);
   const cutAt = lab.now();
   await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
-  await waitForLabCondition('the failover', lab, WITHIN_MS, () => hasFailedOver(cutAt));
+  await waitUntil('the failover', () => hasFailedOver(cutAt), closelyFor(WITHIN_MS));
   await sleep(OBSERVE_MS);
   if (lab.probes().some((probe) => probe.gaps.some((gap) => gap.toMs > lab.now() - OBSERVE_MS / 4)))
     throw new Error('the client still loses packets after the failover');
@@ -87,11 +88,15 @@ async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<Out
     await mountSmallStateDisk(lab.pathOf(node, 'run'));
     await lab.startDaemon(node);
   }
-  await waitForLabCondition('a ready standby interface', lab, WITHIN_MS, async () => {
-    await sleep(100);
-    const standby = (await lab.status('alpha'))?.nics.find((nic) => nic.name === 'eth1');
-    return standby?.health === 'up' && standby.ready?.ok === true;
-  });
+  await waitUntil(
+    'a ready standby interface',
+    async () => {
+      await sleep(100);
+      const standby = (await lab.status('alpha'))?.nics.find((nic) => nic.name === 'eth1');
+      return standby?.health === 'up' && standby.ready?.ok === true;
+    },
+    closelyFor(WITHIN_MS),
+  );
   const outages = await cutPrimary(lab, bench, (since) => hasSwitchedTo(lab, 'eth1', since));
   if (!isOwner(lab, 'alpha')) throw new Error('the floating addresses did not stay on their node');
   return outages;

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { poll, waitUntil } from '../kit/wait.js';
 import { parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
 import { rssMb, parseCpuTimes } from './idle.js';
@@ -152,17 +153,11 @@ async function measureStart(lab: NamespacesLab, isFirst: boolean): Promise<numbe
   if (isFirst) rmSync(join(runDirectoryIn(namespace), 'reading.json'));
   await lab.injectFault({ fault: 'kill', node: 'alpha' });
   const healed = lab.clearFault({ fault: 'kill', node: 'alpha' });
-  const deadline = performance.now() + STARTS_WITHIN_MS;
-  const until = async <T>(found: () => T | undefined | false): Promise<T> => {
-    for (; performance.now() < deadline; await sleep(1)) {
-      const it = found();
-      if (it) return it;
-    }
-    throw new Error('the daemon sends no heartbeat');
-  };
-  const pid = await until(() => findProgramPids(namespace, 'baton')[0]);
+  const options = { withinMs: STARTS_WITHIN_MS, everyMs: 1 };
+  const pid = await poll(() => findProgramPids(namespace, 'baton')[0], options);
+  if (pid === undefined) throw new Error('the daemon did not start');
   const before = datagramsOut(pid);
-  await until(() => datagramsOut(pid) > before);
+  await waitUntil('the daemon sends a heartbeat', () => datagramsOut(pid) > before, options);
   const cpuMs = allCpuMs(pid);
   await healed;
   return cpuMs;

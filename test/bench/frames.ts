@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
+import { waitUntil } from '../kit/wait.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { captureSentFrames, FRAME_KINDS, type FrameKind, type SentFrame } from './frame-capture.js';
 import { advertIntervalSeconds, whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
 import { GATEWAY, scenario } from './network.js';
-import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { activeLabs, destroyLab, closelyFor } from './outage.js';
 import { formatBenchTable } from './table.js';
 
 const OPTIONS = { over: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
@@ -82,10 +83,14 @@ function activeNamespace(lab: NamespacesLab): string | undefined {
 
 async function countFrames(lab: NamespacesLab, name: CaseName, overS: number): Promise<FrameRates[]> {
   const { program, router }: FramesCase = CASES[name];
-  await waitForLabCondition('the virtual IP', lab, 60_000, async () => {
-    await sleep(500);
-    return activeNamespace(lab) !== undefined;
-  });
+  await waitUntil(
+    'the virtual IP',
+    async () => {
+      await sleep(500);
+      return activeNamespace(lab) !== undefined;
+    },
+    closelyFor(60_000),
+  );
   await sleep(SETTLE_MS);
   const namespace = activeNamespace(lab)!;
   const nics = program === 'baton' ? ['eth0', 'eth1'] : ['eth0'];

@@ -1,12 +1,13 @@
 /** Measures how long a gate renewal takes, how late the gate closes after its lease expires, and its cost per packet. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { packageRoot } from '../../src/config/version.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { addNamespace, deleteNamespace } from '../kit/namespace.js';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { measurePacketCosts, showPacketCosts, type PacketCost } from './gate-packet-cost.js';
 import type { GateWriteSample, GateWriterOptions } from './gate-writer.js';
@@ -49,7 +50,7 @@ class Network {
   readonly b = `bt-gatebench-${process.pid}-b`;
 
   async build(): Promise<void> {
-    for (const ns of [this.a, this.b]) await run('ip', ['netns', 'add', ns]);
+    for (const ns of [this.a, this.b]) addNamespace(ns);
     await run('ip', ['link', 'add', 'eth0', 'netns', this.a, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', this.b]);
     for (const [ns, address] of [
       [this.a, '10.77.9.1/24'],
@@ -64,8 +65,8 @@ class Network {
     await run('ip', ['-n', this.b, 'neigh', 'replace', ADDRESS, 'lladdr', mac, 'dev', 'eth0', 'nud', 'permanent']);
   }
 
-  async destroy(): Promise<void> {
-    for (const ns of [this.a, this.b]) await run('ip', ['netns', 'del', ns]).catch(() => undefined);
+  destroy(): void {
+    for (const ns of [this.a, this.b]) deleteNamespace(ns);
   }
 }
 
@@ -237,7 +238,7 @@ export const gateBench: Bench = {
   usage: `[--writes N] [--only ${PARTS.join(',')}] [--json]`,
   async run(words, say) {
     const { writes, parts } = read(words);
-    const folder = mkdtempSync(join(tmpdir(), 'baton-gate-'));
+    const folder = createTempDirectory('gate');
     const network = new Network();
     const figures: GateFigures[] = [];
     let packets: PacketCost[] = [];
@@ -249,8 +250,8 @@ export const gateBench: Bench = {
         say(`gate, ${part}: done`);
       }
     } finally {
-      await network.destroy();
-      rmSync(folder, { recursive: true, force: true });
+      network.destroy();
+      removeDirectory(folder);
     }
     return {
       figures: { gate: figures, gatePackets: packets },

@@ -5,6 +5,7 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { addNamespace, deleteNamespace } from '../kit/namespace.js';
 import type { GateWriterOptions } from './gate-writer.js';
 import { formatBenchTable } from './table.js';
 
@@ -49,7 +50,7 @@ async function measure({ what, address, floating }: (typeof CASES)[number]): Pro
   try {
     for (const kind of ['bare', 'gated', 'counting']) {
       const ns = `bt-gatebench-${process.pid}-${kind}`;
-      ip('netns', 'add', ns);
+      addNamespace(ns);
       namespaces.push(ns);
       ip('-n', ns, 'link', 'set', 'lo', 'up');
       ip('-n', ns, 'addr', 'add', address, 'dev', 'lo');
@@ -73,7 +74,7 @@ async function measure({ what, address, floating }: (typeof CASES)[number]): Pro
     };
   } finally {
     for (const sender of senders) sender.kill();
-    for (const ns of namespaces) ip('netns', 'del', ns);
+    for (const ns of namespaces) deleteNamespace(ns);
   }
 }
 

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { waitUntil } from '../kit/wait.js';
 import type { IdleFigures, TimingProfileName } from './figures.js';
 import { idleNetwork } from './network.js';
 import { activeLabs, destroyLab } from './outage.js';
@@ -68,23 +69,22 @@ export function rssMb(pid: number): number {
 }
 
 async function untilUp(lab: NamespacesLab, nics: number): Promise<void> {
-  const deadline = lab.now() + UP_WITHIN_MS;
-  for (;;) {
+  const isUp = async (): Promise<boolean> => {
     const status = await lab.status('alpha');
     const up = status?.nics.filter((nic) => nic.health === 'up').length ?? 0;
-    const busy = status?.nets.filter((net) => net.polling === 'full').length ?? 0;
-    if (up === nics && busy === 0) return;
-    if (lab.now() > deadline) throw new Error(`${up} of ${nics} NICs are up, ${busy} nets poll fully`);
-    await sleep(500);
-  }
+    return up === nics && !status?.nets.some((net) => net.polling === 'full');
+  };
+  await waitUntil(`${nics} NICs are up, and no network polls fully`, isUp, { withinMs: UP_WITHIN_MS, everyMs: 500 });
 }
 
 async function untilQuiet(lab: NamespacesLab): Promise<void> {
-  const deadline = lab.now() + QUIET_WITHIN_MS;
-  for (let told = -1; told !== lab.journal().length; await sleep(QUIET_MS)) {
-    told = lab.journal().length;
-    if (lab.now() > deadline) throw new Error(`the journal is not quiet after ${QUIET_WITHIN_MS / 1000} s`);
-  }
+  let count = -1;
+  const isQuiet = (): boolean => {
+    const before = count;
+    count = lab.journal().length;
+    return count === before;
+  };
+  await waitUntil('the journal is quiet', isQuiet, { withinMs: QUIET_WITHIN_MS, everyMs: QUIET_MS });
 }
 
 /** Measures the CPU and memory use of alpha's daemon over `OVER_S` seconds. */

@@ -3,12 +3,12 @@
  * instance.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { signalAll } from '../../drivers/namespaces/power.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 /** The VRRP priorities by rank. A planned move applies a weight that drops the first node below the others. */
 const PRIORITIES = [181, 171, 161];
@@ -164,7 +164,7 @@ export async function withKeepalived<T>(
   measure: () => Promise<T>,
   trackingOf?: (node: string) => KeepalivedTracking,
 ): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
+  const folder = createTempDirectory('bench-keepalived');
   const daemons = nodes.map((node, rank) => {
     const place = {
       node,
@@ -180,6 +180,6 @@ export async function withKeepalived<T>(
     return await measure();
   } finally {
     for (const daemon of daemons) await daemon.end('SIGKILL');
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   }
 }

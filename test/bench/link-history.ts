@@ -1,10 +1,10 @@
 /** Measures how long queries of a full link history take, and the longest that each keeps the thread from other work. */
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS, type LinkHistoryQuery } from '../../src/client/link-history.js';
 import { HISTORY_FOLDER, LinkHistoryLog } from '../../src/daemon/link-history/history-log.js';
 import { storeFullHistory } from '../daemon/link-history/stored-history.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { parseBenchOptions, parseCountOption, type Bench } from './bench.js';
 import { formatBenchTable, formatSpread } from './table.js';
 
@@ -41,7 +41,7 @@ export const linkHistoryBench: Bench = {
   async run(args, log) {
     const options = parseBenchOptions(args, OPTIONS);
     const [nics, runs] = [parseCountOption('nics', options.nics, 17), parseCountOption('runs', options.runs, 5)];
-    const folder = mkdtempSync(join(tmpdir(), 'baton-links-'));
+    const folder = createTempDirectory('links');
     try {
       log(`Writing 400 days of ${nics * (nics - 1)} paths`);
       await storeFullHistory(folder, nics, Date.now());
@@ -71,7 +71,7 @@ export const linkHistoryBench: Bench = {
         missed: stalling.map(({ name }) => `${name}: a slice took more than ${STALL_BUDGET_MS} ms`),
       };
     } finally {
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     }
   },
 };

@@ -4,10 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
+import { waitUntil } from '../kit/wait.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench, type BenchResult } from './bench.js';
 import { cpuSeconds, daemonIn, rssMb } from './idle.js';
 import { GATEWAY, scenario } from './network.js';
-import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { activeLabs, destroyLab, closelyFor } from './outage.js';
 import { formatBenchTable } from './table.js';
 
 const OPTIONS = {
@@ -52,13 +53,17 @@ function readCounters(pid: number): Counters {
 }
 
 async function waitUntilHealthy(lab: NamespacesLab, names: readonly string[]): Promise<void> {
-  await waitForLabCondition('a healthy cluster', lab, HEALTHY_WITHIN_MS, async () => {
-    await sleep(LOOK_EVERY_MS);
-    const statuses = await Promise.all(names.map((name) => lab.status(name)));
-    return statuses.every(
-      (it) => it?.nics.every(({ health }) => health === 'up') && it.peers.every(({ health }) => health === 'alive'),
-    );
-  });
+  await waitUntil(
+    'a healthy cluster',
+    async () => {
+      await sleep(LOOK_EVERY_MS);
+      const statuses = await Promise.all(names.map((name) => lab.status(name)));
+      return statuses.every(
+        (it) => it?.nics.every(({ health }) => health === 'up') && it.peers.every(({ health }) => health === 'alive'),
+      );
+    },
+    closelyFor(HEALTHY_WITHIN_MS),
+  );
 }
 
 /** Returns the false findings of that time: alarms, located faults, and interfaces or nodes that were marked down. */

@@ -2,10 +2,8 @@
  * Benchmarks interface failover: the outage after carrier loss and after silent failures, and the cost of an idle
  * daemon.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { missedBudgets, type LocalSwitchFigures } from './figures.js';
 import { IDLE_CASES, measureIdle } from './idle.js';
@@ -30,14 +28,14 @@ export const interfaceFailoverBench: Bench = {
   async run(words, say) {
     const { runs, parts } = read(words);
     const figures: LocalSwitchFigures = { switches: [], idle: [] };
-    const folder = mkdtempSync(join(tmpdir(), 'baton-bench-'));
+    const folder = createTempDirectory('bench');
     try {
       const minimal = compileMinimalFailover(folder);
       const cases = switchCases().filter((bench) => parts.includes(bench.fault.fault === 'cut' ? 'carrier' : 'silent'));
       for (const bench of cases) figures.switches.push(await measureSwitch(bench, runs, minimal, say));
       if (parts.includes('idle')) for (const bench of IDLE_CASES) figures.idle.push(await measureIdle(bench, say));
     } finally {
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     }
     return { figures: { ...figures }, text: formatInterfaceFailoverFigures(figures), missed: missedBudgets(figures) };
   },

@@ -4,9 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
+import { waitUntil } from '../kit/wait.js';
 import { Keepalived, type KeepalivedTracking } from './keepalived.js';
 import { outageNetwork } from './network.js';
-import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { activeLabs, destroyLab, closelyFor } from './outage.js';
 import { waitUntilAddressesStable } from './takeover.js';
 import { LabTieBreaker, TIE_BREAKER_QUORUM, withTieBreakerHost } from './tie-breaker.js';
 
@@ -71,16 +72,20 @@ export class OutageSite {
   async settle(): Promise<void> {
     const { lab } = this;
     if (this.program === 'baton')
-      await waitForLabCondition('a healthy cluster', lab, HEALTHY_WITHIN_MS, async () => {
-        await sleep(500);
-        if (lab.currentOwner(VIRTUAL_IP) === 'beta')
-          await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
-        const [alpha, beta] = await Promise.all(NODES.map(async (node) => (await lab.status(node))?.membership));
-        const hasVoters = this.#options.quorum === 'none' || alpha?.voters.length === 3;
-        return (
-          hasVoters && Boolean(alpha?.leaseLeftMs && beta?.leaseLeftMs) && lab.currentOwner(VIRTUAL_IP) === 'alpha'
-        );
-      });
+      await waitUntil(
+        'a healthy cluster',
+        async () => {
+          await sleep(500);
+          if (lab.currentOwner(VIRTUAL_IP) === 'beta')
+            await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
+          const [alpha, beta] = await Promise.all(NODES.map(async (node) => (await lab.status(node))?.membership));
+          const hasVoters = this.#options.quorum === 'none' || alpha?.voters.length === 3;
+          return (
+            hasVoters && Boolean(alpha?.leaseLeftMs && beta?.leaseLeftMs) && lab.currentOwner(VIRTUAL_IP) === 'alpha'
+          );
+        },
+        closelyFor(HEALTHY_WITHIN_MS),
+      );
     await waitUntilAddressesStable(lab, [VIRTUAL_IP]);
   }
 

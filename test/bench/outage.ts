@@ -4,6 +4,7 @@ import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import type { Fault, Scenario } from '../../drivers/scenario/scenario.js';
+import { waitUntil, type WaitOptions } from '../kit/wait.js';
 import type { SwitchFigures, TimingProfileName } from './figures.js';
 import { runMinimalFailover } from './minimal.js';
 import { ALPHA_ADDRESS, switchNetwork } from './network.js';
@@ -73,18 +74,8 @@ export function longestGap(lab: ScenarioTestEnvironment, since: number, address 
 export const outageSince = (lab: ScenarioTestEnvironment, since: number, address = ALPHA_ADDRESS): number =>
   Math.max(SHORTEST_MS, longestGap(lab, since, address));
 
-export async function waitForLabCondition(
-  what: string,
-  lab: ScenarioTestEnvironment,
-  withinMs: number,
-  condition: () => boolean | Promise<boolean>,
-): Promise<void> {
-  const deadline = lab.now() + withinMs;
-  while (!(await condition())) {
-    if (lab.now() > deadline) throw new Error(`${what} did not happen within ${withinMs / 1000} s`);
-    await sleep(POLL_INTERVAL_MS);
-  }
-}
+/** Benchmarks poll often, because some of them measure how long a wait takes. */
+export const closelyFor = (withinMs: number): WaitOptions => ({ withinMs, everyMs: POLL_INTERVAL_MS });
 
 export const hasSwitchedTo = (lab: ScenarioTestEnvironment, nic: string, since: number): boolean =>
   lab
@@ -93,14 +84,18 @@ export const hasSwitchedTo = (lab: ScenarioTestEnvironment, nic: string, since: 
 
 /** Waits until both NICs are up, the standby is ready and the client gets replies. */
 export async function waitUntilNetHealthy(lab: ScenarioTestEnvironment): Promise<void> {
-  await waitForLabCondition('a healthy net', lab, BACK_WITHIN_MS, async () => {
-    await sleep(100);
-    const nics = (await lab.status('alpha'))?.nics ?? [];
-    const [primary, standby] = ['eth0', 'eth1'].map((name) => nics.find((nic) => nic.name === name));
-    if (primary?.health !== 'up' || primary.carrying.length === 0) return false;
-    if (standby?.health !== 'up' || standby.ready?.ok !== true) return false;
-    return longestGap(lab, lab.now() - 50) === 0;
-  });
+  await waitUntil(
+    'a healthy net',
+    async () => {
+      await sleep(100);
+      const nics = (await lab.status('alpha'))?.nics ?? [];
+      const [primary, standby] = ['eth0', 'eth1'].map((name) => nics.find((nic) => nic.name === name));
+      if (primary?.health !== 'up' || primary.carrying.length === 0) return false;
+      if (standby?.health !== 'up' || standby.ready?.ok !== true) return false;
+      return longestGap(lab, lab.now() - 50) === 0;
+    },
+    closelyFor(BACK_WITHIN_MS),
+  );
 }
 
 /**
@@ -129,7 +124,7 @@ export async function runInterfaceFailover(
   const injectedAt = lab.now();
   await lab.injectFault(bench.fault);
   try {
-    await waitForLabCondition('the switch', lab, SWITCH_WITHIN_MS, () => hasSwitchedTo(lab, 'eth1', injectedAt));
+    await waitUntil('the switch', () => hasSwitchedTo(lab, 'eth1', injectedAt), closelyFor(SWITCH_WITHIN_MS));
     await sleep(TCP_SETTLES_MS);
     figures.outagesMs.push(outageSince(lab, injectedAt));
     await look?.();
@@ -139,7 +134,7 @@ export async function runInterfaceFailover(
     await restoreSpareLink();
   }
   const healedAt = lab.now();
-  await waitForLabCondition('the switch back', lab, BACK_WITHIN_MS, () => hasSwitchedTo(lab, 'eth0', healedAt));
+  await waitUntil('the switch back', () => hasSwitchedTo(lab, 'eth0', healedAt), closelyFor(BACK_WITHIN_MS));
   await sleep(SETTLE_MS);
   figures.backMs.push(outageSince(lab, healedAt));
 }

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { poll } from '../kit/wait.js';
 import { parseBenchOptions, parseCountOption, type Bench } from './bench.js';
 import { cpuSeconds, daemonIn, rssMb } from './idle.js';
 import { manyPackagesConfig, manyPackagesNetwork, floatingAddresses } from './network.js';
@@ -32,11 +33,13 @@ interface PackageFigures {
 
 /** Waits until `count` packages have started on the node. It reads the events, because asking for the status costs CPU. */
 export async function waitUntilPackagesRun(lab: NamespacesLab, node: string, count: number): Promise<number> {
-  for (const end = lab.now() + RUNNING_WITHIN_MS; lab.now() < end; await sleep(250)) {
+  const lastStart = () => {
     const starts = lab.journal().filter((it) => it.node === node && it.event === 'package' && it.to === 'running');
-    if (new Set(starts.map((it) => it.package)).size >= count) return starts.at(-1)!.at;
-  }
-  throw new Error(`${count} packages did not start on ${node}`);
+    return new Set(starts.map((it) => it.package)).size >= count && starts.at(-1);
+  };
+  const last = await poll(lastStart, { withinMs: RUNNING_WITHIN_MS, everyMs: 250 });
+  if (!last) throw new Error(`${count} packages did not start on ${node}`);
+  return last.at;
 }
 
 export async function runOrThrow(lab: NamespacesLab, node: string, ...words: string[]): Promise<void> {

@@ -1,15 +1,15 @@
 /** Moves a package back and forth in the kernel lab, and counts the pings that are lost or answered twice. */
-import { mkdtempSync, rmSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { runUnchecked } from '../../drivers/namespaces/shell.js';
 import { Control } from '../../src/client/control.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { Keepalived } from './keepalived.js';
 import { dualStackAddresses, takeoverNetwork } from './network.js';
-import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { activeLabs, destroyLab, closelyFor } from './outage.js';
 import { takeoverTimings } from './takeover.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -54,7 +54,7 @@ async function startBaton(lab: NamespacesLab): Promise<Contender> {
 }
 
 function startKeepalived(lab: NamespacesLab, addresses: readonly string[]): Contender {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
+  const folder = createTempDirectory('bench-keepalived');
   const daemons = NODES.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
     return new Keepalived(place, KEEPALIVED_INTERVAL_S, addresses);
@@ -64,7 +64,7 @@ function startKeepalived(lab: NamespacesLab, addresses: readonly string[]): Cont
     moveTo: (to) => Promise.resolve(daemons[0]!.setDemoted(to !== 'alpha')),
     async stop() {
       for (const daemon of daemons) await daemon.end('SIGKILL');
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     },
   };
 }
@@ -84,10 +84,14 @@ function countPings(lab: NamespacesLab, family: 'ipv4' | 'ipv6', before?: PingCo
 
 /** Waits until the client sends its packets for the address to the node. */
 async function waitForClient(lab: NamespacesLab, address: string, mac: string): Promise<void> {
-  await waitForLabCondition(`the move of ${address}`, lab, MOVE_WITHIN_MS, async () => {
-    await sleep(50);
-    return (await lab.neighbour('client', address)) === mac;
-  });
+  await waitUntil(
+    `the move of ${address}`,
+    async () => {
+      await sleep(50);
+      return (await lab.neighbour('client', address)) === mac;
+    },
+    closelyFor(MOVE_WITHIN_MS),
+  );
 }
 
 export async function measurePlannedMoves(

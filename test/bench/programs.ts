@@ -4,7 +4,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { processName, waitUpToAMinute } from '../daemon/systemd.js';
+import { processName } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import {
   parseChoiceOption,
   parseCountOption,
@@ -129,7 +130,7 @@ function keeper(runs: number): Promise<BenchResult> {
       resources: [SITE_RESOURCE, stubborn, nginxResource(site, writeNginxConfig(site), 'service').resource],
     });
     await site.start();
-    await waitUpToAMinute('one run is left', async () => (await site.processes('alpha', 'baton-run')).length === 1);
+    await waitUntil('one run is left', async () => (await site.processes('alpha', 'baton-run')).length === 1);
     const megabytes = async (name: string): Promise<number> => memoryMb((await site.processes('alpha', name))[0]!);
     const [keeperMb, runMb] = [await megabytes('baton-keeper'), await megabytes('baton-run')];
     for (let run = 0; run < runs; run++) await site.move(run % 2 === 0 ? 'beta' : 'alpha');

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import { LoadBalancerPair, VIRTUAL_IPS } from '../deb/load-balancers.js';
 import type { DebianMachine } from '../deb/machine.js';
 import type { PairServiceName } from '../deb/pair-services.js';
 import type { DebianTestSite } from '../deb/site.js';
+import { waitUntil } from '../kit/wait.js';
 import type { DownloadCounts } from './downloads.js';
 import { activeLabs } from './outage.js';
 
@@ -108,7 +108,7 @@ async function waitUntilStandbyReady(
     program === 'baton'
       ? `baton package move web --to ${node.name} --dry-run`
       : `systemctl is-active keepalived && systemctl is-active ${service}`;
-  await waitUpToAMinute(`${node.name} is ready`, async () => (await node.tryAsync(ready)).ok);
+  await waitUntil(`${node.name} is ready`, async () => (await node.tryAsync(ready)).ok);
 }
 
 export async function measureRollingReboot(
@@ -135,7 +135,7 @@ export async function measureRollingReboot(
     await Promise.all(pair.nodes.map((node) => pair.boot(node)));
     const holds = async (node: DebianMachine): Promise<boolean> =>
       (await node.tryAsync(`ip -o address | grep -F ' ${VIRTUAL_IPS.ipv6}/'`)).ok;
-    await waitUpToAMinute('a node has the addresses', async () => (await holds(alpha)) || holds(beta));
+    await waitUntil('a node has the addresses', async () => (await holds(alpha)) || holds(beta));
     await sleep(STEADY_MS);
     const order = (await holds(alpha)) ? [alpha, beta] : [beta, alpha];
 

@@ -7,8 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { namespacePids, signalAll } from '../../drivers/namespaces/power.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { BackgroundProcess, runUnchecked } from '../../drivers/namespaces/shell.js';
+import { waitUntil } from '../kit/wait.js';
 import { NODES, otherNode, RoutedLab, subnetOf, VIRTUAL_IPS, type RoutedNode } from '../routed/routed-lab.js';
-import { waitUntil, whyRoutingDaemonsUnavailable, type RoutingDaemon } from '../routed/routing-daemons.js';
+import { PATIENCE, whyRoutingDaemonsUnavailable, type RoutingDaemon } from '../routed/routing-daemons.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
 import { advertIntervalSeconds, whyKeepalivedUnavailable } from './keepalived.js';
@@ -137,7 +138,11 @@ async function measure(
     const routedTo = (): Promise<RoutedNode | null> => lab.routedTo(contender.addresses);
     const measurements: Measurement[] = [];
     for (const failure of failures) {
-      await waitUntil('the cluster serves', async () => lab.isAnswered('client') && (await contender.isReady()));
+      await waitUntil(
+        'the cluster serves',
+        async () => lab.isAnswered('client') && (await contender.isReady()),
+        PATIENCE,
+      );
       // The random part keeps the failure from always having the same phase relative to the heartbeats.
       await sleep(3000 + 300 * Math.random());
       const [from, since] = [(await routedTo())!, monotonicMs()];
@@ -146,8 +151,8 @@ async function measure(
       else await lab.powerOff(from);
       await sleep(failure === 'hang' ? HANG_MS : 2000);
       if (failure !== 'hang')
-        await waitUntil('the route has moved', async () => (await routedTo()) === otherNode(from));
-      await waitUntil('the client is answered', () => lab.isAnswered('client'));
+        await waitUntil('the route has moved', async () => (await routedTo()) === otherNode(from), PATIENCE);
+      await waitUntil('the client is answered', () => lab.isAnswered('client'), PATIENCE);
       const [outageMs, bothAnsweredMs] = [lab.longestOutageMs(since), lab.bothAnsweredMs(since)];
       measurements.push({ setup, failure, outageMs, bothAnsweredMs });
       log(

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { parseFault } from '../../drivers/scenario/fault.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { SITE_NODES, WebSiteFixture } from './web-site.js';
 
 /**
@@ -124,17 +124,14 @@ export class SharedDiskFixture extends WebSiteFixture {
     await this.lab.injectFault(parseFault(`power-off ${node}`));
     await this.lab.clearFault(parseFault(`power-off ${node}`));
     await this.#findKeeper(node);
-    await waitUpToAMinute(`${node} is ready`, async () => {
+    await waitUntil(`${node} is ready`, async () => {
       const status = await this.lab.status('gamma');
       return status?.packages[0]!.ready?.ok === true && status.membership!.fences.length === 0;
     });
   }
 
   async #findKeeper(node: string): Promise<void> {
-    await waitUpToAMinute(
-      `${node} has a keeper`,
-      async () => (await this.processes(node, 'baton-keeper')).length === 1,
-    );
+    await waitUntil(`${node} has a keeper`, async () => (await this.processes(node, 'baton-keeper')).length === 1);
     this.#keepers.set(node, Math.min(...(await this.processes(node, 'baton-keeper'))));
   }
 

@@ -3,17 +3,17 @@
  * with keepalived on the same network and under the same faults. It measures how long a client gets no reply and how
  * long two nodes answer at once.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { advertIntervalSeconds, Keepalived, masterDownMs } from './keepalived.js';
 import { takeoverNetwork, type TakeoverTiming } from './network.js';
-import { activeLabs, destroyLab, waitForLabCondition } from './outage.js';
+import { activeLabs, destroyLab, closelyFor } from './outage.js';
 import { LabTieBreaker, TIE_BREAKER, TIE_BREAKER_QUORUM, withTieBreakerHost } from './tie-breaker.js';
 
 export type FailoverTrigger = 'power-off' | 'links-lost' | 'planned-move' | 'orderly-stop' | 'killed' | 'frozen';
@@ -103,16 +103,20 @@ async function restoreLinks(lab: NamespacesLab): Promise<void> {
 
 /** Restarts each other coordinator until the active node has won an election. */
 async function electHome(lab: NamespacesLab): Promise<void> {
-  await waitForLabCondition(`the election of ${HOME}`, lab, HEALTHY_WITHIN_MS, async () => {
-    const node = (await lab.status(HOME))?.membership?.coordinator;
-    if (node === HOME) return true;
-    if (node != null) {
-      await lab.injectFault({ fault: 'stop', node });
-      await lab.clearFault({ fault: 'stop', node });
-    }
-    await sleep(STEADY_MS);
-    return false;
-  });
+  await waitUntil(
+    `the election of ${HOME}`,
+    async () => {
+      const node = (await lab.status(HOME))?.membership?.coordinator;
+      if (node === HOME) return true;
+      if (node != null) {
+        await lab.injectFault({ fault: 'stop', node });
+        await lab.clearFault({ fault: 'stop', node });
+      }
+      await sleep(STEADY_MS);
+      return false;
+    },
+    closelyFor(HEALTHY_WITHIN_MS),
+  );
 }
 
 async function raise(scenario: Scenario, addresses: readonly string[]): Promise<NamespacesLab> {
@@ -201,7 +205,7 @@ async function startKeepalivedCluster(
   names: string[],
 ): Promise<BenchCluster> {
   const lab = await raise(takeoverNetwork(timing, addresses, undefined, names), addresses);
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
+  const folder = createTempDirectory('bench-keepalived');
   const nodes = names.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
     return new Keepalived(place, timing.keepalivedS, addresses);
@@ -242,7 +246,7 @@ async function startKeepalivedCluster(
     async down() {
       for (const node of nodes) await node.end('SIGKILL');
       await destroyLab(lab);
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     },
   };
 }
@@ -252,13 +256,14 @@ export async function waitUntilAddressesStable(
   lab: ScenarioTestEnvironment,
   addresses: readonly string[],
 ): Promise<void> {
-  const deadline = lab.now() + HEALTHY_WITHIN_MS;
-  for (let since = lab.now(); lab.now() - since < STEADY_MS; await sleep(POLL_INTERVAL_MS)) {
-    const isWell =
+  let since = lab.now();
+  const isStable = (): boolean => {
+    const isServed =
       lab.currentOwner(addresses[0]!) === HOME && gapsSince(lab, lab.now() - POLL_INTERVAL_MS).length === 0;
-    if (!isWell) since = lab.now();
-    if (lab.now() > deadline) throw new Error(`not well within ${HEALTHY_WITHIN_MS / 1000} s`);
-  }
+    if (!isServed) since = lab.now();
+    return lab.now() - since >= STEADY_MS;
+  };
+  await waitUntil('the addresses are stable', isStable, { withinMs: HEALTHY_WITHIN_MS, everyMs: POLL_INTERVAL_MS });
 }
 
 function gapsSince(lab: ScenarioTestEnvironment, since: number): { fromMs: number; toMs: number }[] {

@@ -1,6 +1,7 @@
 /** Kills the master process of Debian's nginx unit on the active node, and measures the outage with baton and with Pacemaker. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasSystemd, waitUpToAMinute } from '../daemon/systemd.js';
+import { hasSystemd } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { buildNginxCluster, KILL_NGINX, PREPARE_DEBIAN_NGINX, runOnNode } from './debian-nginx.js';
 import { computeSpread } from './figures.js';
@@ -29,7 +30,7 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phase: number):
   else {
     await bootPacemaker(site, phasesMs / 1000);
     await site.startClient();
-    await waitUpToAMinute('Pacemaker monitors nginx', async () =>
+    await waitUntil('Pacemaker monitors nginx', async () =>
       (await runOnNode(site, 'alpha', 'cibadmin --query --scope status')).includes(`nginx_monitor_${phasesMs}`),
     );
   }

@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { signalAll } from '../../drivers/namespaces/power.js';
 import { packageRoot } from '../../src/config/version.js';
-import { processName, waitUpToAMinute } from '../daemon/systemd.js';
+import { processName } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { SITE_NODES, SITE_RESOURCE, type OutagePhases, type WebSiteFixture } from './web-site.js';
 
 const BACK_END = fileURLToPath(new URL('dist/drivers/namespaces/service-process.js', packageRoot()));
@@ -64,10 +65,7 @@ export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<s
   await Promise.all(backEnds.map(({ stdout }) => once(stdout!, 'data')));
   const run = (node: string) => site.spawn(node, 'haproxy', '-db', '-f', config);
   const passes = (node: string) =>
-    waitUpToAMinute(
-      `${node} passes`,
-      async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes,
-    );
+    waitUntil(`${node} passes`, async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes);
   const [alpha, beta] = [run('alpha'), run('beta')];
   await site.start();
   const killed = await site.measure('beta', () => alpha.kill('SIGKILL'));

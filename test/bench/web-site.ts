@@ -3,8 +3,7 @@
  * continuously.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +14,9 @@ import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
 import type { JournalLine } from '../../src/client/document.js';
 import { packageRoot } from '../../src/config/version.js';
-import { processName, IsolatedSystemd, waitUpToAMinute } from '../daemon/systemd.js';
+import { processName, IsolatedSystemd } from '../daemon/systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { plainNetwork } from './network.js';
 import { activeLabs, destroyLab } from './outage.js';
 
@@ -64,7 +65,7 @@ export function missingProgramHint(program: string, debian: string): string | nu
 
 export class WebSiteFixture {
   readonly lab = new NamespacesLab();
-  readonly folder = mkdtempSync(join(tmpdir(), 'baton-site-'));
+  readonly folder = createTempDirectory('site');
   readonly machines = new Map<string, IsolatedSystemd>();
   /** The client's Node script, which prints the time of each request that was served. */
   client = CLIENT;
@@ -108,7 +109,7 @@ export class WebSiteFixture {
   /** Replaces the files that systemd starts, as a package manager does. */
   install(version: string): void {
     const root = join(this.folder, 'baton');
-    rmSync(root, { recursive: true, force: true });
+    removeDirectory(root);
     const filter = (path: string): boolean => !/\.map$|\/(?:drill|simulator|namespaces|obj\.target)$/.test(path);
     for (const part of INSTALLED)
       cpSync(fileURLToPath(new URL(part, packageRoot())), join(root, part), { recursive: true, filter });
@@ -165,9 +166,9 @@ export class WebSiteFixture {
   }
 
   async waitUntilServedBy(node: string): Promise<void> {
-    await waitUpToAMinute(`${node} answers`, () => this.lab.currentOwner(SITE_RESOURCE.address) === node);
+    await waitUntil(`${node} answers`, () => this.lab.currentOwner(SITE_RESOURCE.address) === node);
     const since = monotonicMs();
-    await waitUpToAMinute(`${node} serves the page`, () => this.#pages.at(-1)! > since);
+    await waitUntil(`${node} serves the page`, () => this.#pages.at(-1)! > since);
   }
 
   async move(to: string): Promise<void> {
@@ -202,7 +203,7 @@ export class WebSiteFixture {
   async end(): Promise<void> {
     await Promise.all([...this.machines.values()].map((machine) => machine.end()));
     await destroyLab(this.lab);
-    rmSync(this.folder, { recursive: true, force: true });
+    removeDirectory(this.folder);
   }
 }
 

@@ -1,11 +1,11 @@
 /** Records the commit of small real repositories, and reads it as `baton --version` does. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { buildCommit, packageVersion, versionLine } from '../../src/config/version.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 let root: string;
 let head: string;
@@ -21,14 +21,13 @@ function record(cwd: string, wasRebuilt: boolean, env = process.env): string | n
 }
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'baton-commit-'));
+  root = directoryForTest('commit');
   for (const path of ['bin/commit.mjs', '.gitattributes', 'LICENSE']) cpSync(path, join(root, path));
   git('init', '--quiet');
   git('add', '.');
   git('commit', '--quiet', '--message', 'First');
   head = git('rev-parse', 'HEAD').slice(0, 12);
 });
-afterEach(() => rmSync(root, { recursive: true }));
 
 test.each([
   ['LICENSE', '-modified'],

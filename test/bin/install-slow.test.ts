@@ -3,17 +3,18 @@
  * directly from git into a folder.
  */
 import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test, type TestContext } from 'vitest';
+import { beforeAll, expect, test, type TestContext } from 'vitest';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { createTempDirectory } from '../kit/directory.js';
+import { directoryForSuite } from '../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-install-'));
+const folder = directoryForSuite('install');
 const clone = join(folder, 'clone');
 /** The timeout allows for npm's downloads and for compiling two native packages. */
 const TIMEOUT_MS = 600_000;
@@ -62,7 +63,7 @@ async function servesInside(baton: string, env: NodeJS.ProcessEnv): Promise<void
 }
 
 async function serves(baton: string, namespace: Namespace, env: NodeJS.ProcessEnv): Promise<void> {
-  const at = mkdtempSync(join(folder, 'alpha-'));
+  const at = createTempDirectory('alpha', folder);
   const places = { BATON_CONFIG: join(at, 'cluster.yaml'), BATON_RUN_DIR: join(at, 'run'), BATON_STATE_DIR: at };
   const inside = ['netns', 'exec', namespace.name, baton];
   const options = { env: { ...env, ...places } };
@@ -91,8 +92,6 @@ async function isLean(home: string, packages: string): Promise<void> {
 beforeAll(async () => {
   await run('git', ['clone', '--quiet', fileURLToPath(new URL('../..', import.meta.url)), clone]);
 });
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const WITHIN = { timeout: TIMEOUT_MS };
 

@@ -1,12 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { expect, test } from 'vitest';
 import { generateShellCompletions } from '../../packaging/completion.js';
+import { directoryForSuite } from '../kit/scoped-directory.js';
 
-const scratch = mkdtempSync(join(tmpdir(), 'baton-aliases-'));
-afterAll(() => rmSync(scratch, { recursive: true }));
+const scratch = directoryForSuite('aliases');
 
 function baton(words: string): { status: number | null; stdout: string } {
   const env = { ...process.env, BATON_RUN_DIR: scratch, BATON_STATE_DIR: scratch };

@@ -5,17 +5,18 @@
  *     eth0, eth1, eth3 ── veth pairs      eth2 ── port of br0      lo ── another link type
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { addNamespace, deleteNamespace } from '../kit/namespace.js';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 const namespace = `bt-bad-${process.pid}`;
-const folder = mkdtempSync(join(tmpdir(), 'baton-bad-'));
+const folder = createTempDirectory('bad');
 const at = (name: string): string => join(folder, name);
 
 /** The simulated demo computes for about 15 s. */
@@ -74,7 +75,7 @@ beforeAll(() => {
   for (const name of ['run', 'state']) mkdirSync(at(name), { mode: 0o755 });
   if (!asRoot) return;
   const ip = (...args: string[]): void => void execFileSync('ip', args);
-  ip('netns', 'add', namespace);
+  addNamespace(namespace);
   for (const nic of ['eth0', 'eth1', 'eth2', 'eth3']) {
     ip('-n', namespace, 'link', 'add', nic, 'type', 'veth', 'peer', 'name', `${nic}-far`);
     ip('-n', namespace, 'link', 'set', nic, 'up');
@@ -87,8 +88,8 @@ beforeAll(() => {
 });
 
 afterAll(() => {
-  if (asRoot) spawnSync('ip', ['netns', 'del', namespace]);
-  rmSync(folder, { recursive: true, force: true });
+  if (asRoot) deleteNamespace(namespace);
+  removeDirectory(folder);
 });
 
 const plainCases: Case[] = [

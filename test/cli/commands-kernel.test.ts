@@ -5,21 +5,23 @@
  *            eth1 ─┘  └─ client 10.77.0.254, the ping target
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { hostname, tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FaultImpactPrediction } from '../../src/simulation/what-if/prediction.js';
 import type { StatusDocument } from '../../src/cli/output/status-document.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { addNamespace, deleteNamespace } from '../kit/namespace.js';
+import { waitUntil } from '../kit/wait.js';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 const alpha = `bt-cmd-${process.pid}-alpha`;
 const net = `bt-cmd-${process.pid}-switch`;
-const folder = mkdtempSync(join(tmpdir(), 'baton-commands-'));
+const folder = createTempDirectory('commands');
 const at = (name: string): string => join(folder, name);
 const places = {
   BATON_CONFIG: at('cluster.yaml'),
@@ -42,14 +44,6 @@ function json<T>(...args: string[]): T {
   return JSON.parse(run(...args, '--json').stdout) as T;
 }
 
-async function until(what: string, holds: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 60; tries++) {
-    if (holds()) return;
-    await sleep(250);
-  }
-  throw new Error(`${what} did not come true`);
-}
-
 const healthOf = (nic: string): string => {
   const found = json<StatusDocument>('status').nodes?.[0]?.nics.find(({ name }) => name === nic);
   return `${found?.health} ${found?.reason ?? ''}`.trim();
@@ -57,7 +51,7 @@ const healthOf = (nic: string): string => {
 
 async function build(): Promise<void> {
   const ip = (...args: string[]): void => void execFileSync('ip', args);
-  for (const namespace of [alpha, net]) ip('netns', 'add', namespace);
+  for (const namespace of [alpha, net]) addNamespace(namespace);
   ip('-n', net, 'link', 'add', 'br0', 'type', 'bridge');
   ip('-n', net, 'link', 'set', 'br0', 'up');
   for (const nic of ['eth0', 'eth1']) {
@@ -95,8 +89,8 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     const output: string[] = [];
     started.stdout.on('data', (text: Buffer) => output.push(String(text)));
     started.stderr.on('data', (text: Buffer) => output.push(String(text)));
-    await until(`a daemon that answers (${output.join('')})`, () => run('status').code === 0);
-    await until('both NICs up', () => healthOf('eth0') === 'up' && healthOf('eth1') === 'up');
+    await waitUntil(`a daemon that answers (${output.join('')})`, () => run('status').code === 0, { everyMs: 250 });
+    await waitUntil('both NICs up', () => healthOf('eth0') === 'up' && healthOf('eth1') === 'up', { everyMs: 250 });
   }, 60_000);
 
   afterAll(async () => {
@@ -105,8 +99,8 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
       daemon.kill('SIGKILL');
       await ended;
     }
-    for (const namespace of [alpha, net]) spawnSync('ip', ['netns', 'del', namespace]);
-    rmSync(folder, { recursive: true, force: true });
+    for (const namespace of [alpha, net]) deleteNamespace(namespace);
+    removeDirectory(folder);
   });
 
   test('baton status shows both NICs, and --check exits with 0 on a healthy node', () => {
@@ -164,7 +158,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     expect(run('link', 'switch', '--net', 'public', '--dry-run').code).toBe(0);
     expect(json<StatusDocument>('status').nets[0]?.carrier).toBe('eth0');
     expect(run('link', 'switch', 'alpha', '--net', 'public', '--to', 'eth1').code).toBe(0);
-    await until('the switch', () => json<StatusDocument>('status').nets[0]?.carrier === 'eth1');
+    await waitUntil('the switch', () => json<StatusDocument>('status').nets[0]?.carrier === 'eth1', { everyMs: 250 });
     expect(run('events').stdout).toMatch(/alpha switch-done +Moved the addresses of network public from eth0 to eth1/);
     expect(run('why', 'public').stdout).toMatch(/the addresses move from eth0 to eth1/);
     expect(run('why', 'eth1').stdout).toMatch(
@@ -196,7 +190,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
 
   test('after a cable is pulled, baton status --check exits with 5 and reports the lost carrier', async () => {
     execFileSync('ip', ['-n', net, 'link', 'set', 'to-eth0', 'down']);
-    await until('the verdict', () => healthOf('eth0') === 'down carrier');
+    await waitUntil('the verdict', () => healthOf('eth0') === 'down carrier', { everyMs: 250 });
     const { code, stdout, stderr } = run('status', '--check');
     expect(code).toBe(5);
     expect(stdout).not.toContain('WARNING');

@@ -1,15 +1,14 @@
 /** Tests how baton reads keepalived's configuration, so that neither direction of a cutover runs a notify script. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { copiesWithoutNotifyScripts } from '../../src/cli/cutover/quiet-start.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { matcherOfKeepalivedConfig } from '../../src/daemon/hooks/keepalived-handover.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 function copiesOf(files: Record<string, string>): Record<string, string> | null {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-quiet-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('quiet');
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const copies = copiesWithoutNotifyScripts(join(folder, 'main'), '/copy');
   return copies && Object.fromEntries(copies);

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { repeatPathFlags } from '../../src/cli/output/path-flags.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 test.each([
   ['For details, run: baton why web', 'For details, run: baton why web @'],
@@ -30,8 +30,7 @@ test('a default path is not repeated', () => {
 });
 
 test('suggested commands can be pasted into a shell, whatever the path of the file', () => {
-  const folder = mkdtempSync(join(tmpdir(), "baton it's $here-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest("it's $here");
   const config = join(folder, 'cluster.yaml');
   const env = { ...process.env, NODE: process.execPath, BATON: resolve('bin/baton.js'), FILE: config };
   const shell = (line: string): string =>

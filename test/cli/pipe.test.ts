@@ -1,10 +1,10 @@
 /** Checks that a slow reader receives the complete output of a command that has already failed. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 
@@ -14,8 +14,7 @@ const NAME = 'x'.repeat(1000);
 test.each(['--json', '--no-color'])(
   'a slow reader receives all 50 long errors of baton check with %s',
   (flag) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-pipe-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('pipe');
     const file = join(folder, 'c.yaml');
     writeFileSync(file, Array.from({ length: 60 }, (_, i) => `${NAME}${i}: 1\n`).join(''));
     const from = flag === '--json' ? '' : '2>&1 >/dev/null';

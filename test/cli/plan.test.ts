@@ -1,8 +1,5 @@
 /** Plans on a node that was restarted with an edited file, and so runs a configuration that the other nodes do not have. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { previousRevision } from '../../src/cli/history.js';
 import { changePlanText } from '../../src/cli/output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
@@ -16,6 +13,7 @@ import {
 import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
 import { noColors } from '../../src/render/text/colors.js';
+import { directoryForSuite } from '../kit/scoped-directory.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const ORIGINAL = `cluster: shop
@@ -28,7 +26,7 @@ nodes:
 packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } }
 `;
 const EDITED = ORIGINAL.replace('10.77.0.100', '10.77.0.111');
-const stateDir = mkdtempSync(join(tmpdir(), 'baton-plan-'));
+const stateDir = directoryForSuite('plan');
 
 beforeAll(async () => {
   const revisionStore = new RevisionStore(stateDir);
@@ -38,7 +36,6 @@ beforeAll(async () => {
     log: [{ number: 2, id: configTextId(ORIGINAL) }],
   });
 });
-afterAll(() => rmSync(stateDir, { recursive: true }));
 
 function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<ConfigChangePlan> {
   const status: NodeStatus = {

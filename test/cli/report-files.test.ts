@@ -1,17 +1,17 @@
 /** Tests where HTML and JUnit reports are written, and the errors when they cannot be written. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkWritable, ensureWritableDirectory, writeJunit, writeHtmlReports } from '../../src/cli/report-files.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { sampleRunReport } from '../simulation/pages/sample-run-report.js';
 
 describe('report files of scenario runs', () => {
   let folder: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-pictures-'));
+    folder = createTempDirectory('pictures');
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => removeDirectory(folder));
 
   it('a single scenario run is written as one HTML page at the requested path', async () => {
     const path = join(folder, 'one.html');

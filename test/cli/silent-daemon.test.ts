@@ -1,26 +1,25 @@
 /** Checks that commands stop waiting for a daemon that accepts connections but does not answer. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { waitForConfigProbationEnd } from '../../src/cli/probation-wait.js';
 import { Control, Unresponsive } from '../../src/client/control.js';
 import { SOCKET_NAME } from '../../src/client/protocol.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 async function listen(
   ...timers: ('setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'performance')[]
 ): Promise<{ runDir: string; server: Server }> {
-  const runDir = mkdtempSync(join(tmpdir(), 'baton-silent-'));
+  const runDir = createTempDirectory('silent');
   const server = createServer().listen(join(runDir, SOCKET_NAME));
   await once(server, 'listening');
   vi.useFakeTimers({ toFake: timers });
   onTestFinished(() => {
     vi.useRealTimers();
     server.close();
-    rmSync(runDir, { recursive: true });
+    removeDirectory(runDir);
   });
   return { runDir, server };
 }

@@ -1,14 +1,14 @@
 /** Sets up a tie-breaker with the real commands, on loopback. A script replaces ssh and runs the node's commands here. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { configWithTieBreaker } from '../../src/cli/setup/tie-breaker-config.js';
 import { writeNewKeyFile } from '../../src/config/key.js';
 import { parseTieBreakerAddress } from '../../src/config/values/tie-breaker-address.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const BATON = resolve('bin/baton.js');
 let folder: string;
@@ -29,13 +29,12 @@ ${quorum}
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-join-'));
+  folder = directoryForTest('join');
   writeNewKeyFile(at('cluster.key'));
   writeFileSync(at('baton'), `#!/bin/sh\nexec '${process.execPath}' '${BATON}' "$@"\n`, { mode: 0o755 });
   const ssh = `#!/bin/sh\nPATH='${folder}':$PATH SSH_CONNECTION='127.0.0.9 40000 127.0.0.1 22' exec sh -c "$2"\n`;
   writeFileSync(at('ssh'), ssh, { mode: 0o755 });
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 function baton(...args: string[]): { status: number | null; text: string } {
   const env = { ...process.env, BATON_CONFIG: at('cluster.yaml'), BATON_RUN_DIR: at('run') };

@@ -1,12 +1,11 @@
 /** Tests the reconnecting client against a real control socket, with the test acting as the engine. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Baton, NoDaemon, Refused, type DaemonStatus, type JournalLine } from '../../src/client/index.js';
 import { ControlServer } from '../../src/daemon/control/control-server.js';
 import { DEFAULT_PATHS } from '../../src/host/default-paths.js';
 import type { OperatorRequest } from '../../src/core/request.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { nodeStatusWithWeb } from './statuses.js';
 
 const MOVE: OperatorRequest = { ask: 'package-move', package: 'web' };
@@ -49,7 +48,7 @@ function write(cause: string, time = '2026-01-01T00:00:00.000Z'): void {
 }
 
 beforeEach(async () => {
-  runDir = mkdtempSync(join(tmpdir(), 'baton-client-'));
+  runDir = createTempDirectory('client');
   [journal, asked, hangs, readied] = [[], [], false, []];
   followers.clear();
   baton = new Baton({ runDir });
@@ -59,7 +58,7 @@ afterEach(async () => {
   baton.close();
   await server.close();
   vi.unstubAllEnvs();
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
 });
 
 test('the client uses the same run directory as the CLI commands', () => {

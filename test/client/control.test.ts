@@ -1,6 +1,5 @@
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/control.js';
@@ -8,6 +7,7 @@ import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/client
 import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
 import type { OperatorRequest } from '../../src/core/request.js';
 import { emptyNodeStatus } from '../cli/bare-status.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const line = (cause: string): JournalLine => ({
   time: '2026-01-01T00:00:00.000Z',
@@ -44,14 +44,14 @@ describe('control socket', () => {
   };
 
   beforeEach(async () => {
-    runDir = mkdtempSync(join(tmpdir(), 'baton-control-'));
+    runDir = createTempDirectory('control');
     asked = [];
     noted = [];
     server = await ControlServer.open(runDir, handler);
   });
   afterEach(async () => {
     await server?.close();
-    rmSync(runDir, { recursive: true, force: true });
+    removeDirectory(runDir);
   });
 
   it('the control socket is accessible only to its owner', () => {

@@ -1,14 +1,15 @@
 /** Tests what a user gets after installing the npm package and importing it. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { removeDirectory } from '../kit/directory.js';
 import { createProjectWithClient, REPOSITORY_ROOT } from './project.js';
 
 const project = createProjectWithClient();
 const node = (code: string) =>
   execFileSync(process.execPath, ['--input-type=module', '-e', code], { cwd: project, encoding: 'utf8' });
-afterAll(() => rmSync(project, { recursive: true }));
+afterAll(() => removeDirectory(project));
 
 test('importing the client by package name, by path or by deep import gives the same module', () => {
   const output = node(`

@@ -2,16 +2,16 @@
  * The root of this repository. This file creates a user's project with baton's client installed: its package.json and
  * compiled modules.
  */
-import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createTempDirectory } from '../kit/directory.js';
 
 export const REPOSITORY_ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Creates the project and returns its folder. It has none of baton's dependencies, because the client needs none. */
 export function createProjectWithClient(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-project-'));
+  const folder = createTempDirectory('project');
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const fromCore = ['base/back-off', 'event-catalog', 'reporting/placement-causes'].map(
     (name) => `dist/src/core/${name}.js`,

@@ -6,14 +6,15 @@
  * Proves: docs/samples/shop-application.mjs, docs/samples/shop-server.mjs
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { Baton, Refused, type JournalLine } from '../../src/client/index.js';
 import { plainNetwork } from '../bench/network.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { createProjectWithClient, REPOSITORY_ROOT } from './project.js';
 import { repetitions } from '../repetitions.js';
 
@@ -37,11 +38,11 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
   const answered = (what: string, node: string) => {
     const since = output.length;
     const isIt = (line: string) => line.startsWith(what) && line.endsWith(` on ${node}`);
-    return waitUpToAMinute(`${node} answers a ${what}`, () => output.slice(since).some(isIt));
+    return waitUntil(`${node} answers a ${what}`, () => output.slice(since).some(isIt));
   };
   const servedBy = (node: string) => Promise.all([answered('read', node), answered('order', node)]);
   const isStandbyReady = () =>
-    waitUpToAMinute('the standby is ready', async () => (await on('gamma').status()).status.packages[0]!.ready?.ok);
+    waitUntil('the standby is ready', async () => (await on('gamma').status()).status.packages[0]!.ready?.ok);
 
   beforeAll(async () => {
     project = createProjectWithClient();
@@ -57,7 +58,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     await lab.build(plainNetwork(NODES, [], { timing: { nodeTimeout: '2s' }, packages }));
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
-    await waitUpToAMinute('shop is served', () => lab.currentOwner(ADDRESS) === 'alpha');
+    await waitUntil('shop is served', () => lab.currentOwner(ADDRESS) === 'alpha');
     const words = ['netns', 'exec', lab.namespaceOf('gamma'), process.execPath, 'shop-application.mjs'];
     const env = { ...process.env, BATON_RUN_DIR: on('gamma').runDir };
     application = spawn('ip', words, { cwd: project, env, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -70,7 +71,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     application?.kill();
     for (const client of clients.values()) client.close();
     await lab.destroy();
-    rmSync(project, { recursive: true, force: true });
+    removeDirectory(project);
   });
 
   test(`during ${MOVES} planned moves, the application is notified before and after each, sees no error and sends no order twice`, async () => {
@@ -93,7 +94,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
   test('a program can report its health on the active node, and a report from another node is refused', async () => {
     await on('alpha').report('shop', 'degraded', { text: 'the till is slow' });
     const journal = () => lab.journal().filter(({ cause }) => cause === 'program-degraded');
-    await waitUpToAMinute('the server has said ok again', () => journal().length >= 2);
+    await waitUntil('the server has said ok again', () => journal().length >= 2);
     expect(journal().map(({ event }) => event)).toEqual(['alarm-raised', 'alarm-cleared']);
     await expect(on('beta').report('shop', 'ok')).rejects.toThrow(Refused);
   });
@@ -104,7 +105,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     void (async () => {
       for await (const line of on('gamma').events({ last: 5000 })) received.push(line);
     })();
-    await waitUpToAMinute('events come', () => received.length > 0);
+    await waitUntil('events come', () => received.length > 0);
     await lab.injectFault({ fault: 'restart', node: 'gamma' });
     await isStandbyReady();
     await lab.injectFault({ fault: 'restart', node: 'alpha' });
@@ -125,7 +126,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     await on('gamma').ask({ ask: 'node-run', node: 'alpha' });
 
     const kept = lab.journal().filter(({ node }) => node === 'gamma');
-    await waitUpToAMinute('all events have come', () => received.length >= kept.length);
+    await waitUntil('all events have come', () => received.length >= kept.length);
     expect(received.filter(({ event }) => event === 'node-started')).toHaveLength(2);
     // The lab measures `at` from its own start.
     const withoutAt = (line: object) => ({ ...line, at: 0 });
@@ -140,7 +141,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     expect(text).toBe(
       'shop is running on alpha\na program that uses shop on beta was notified of the planned move, but did not confirm within 200 ms that it was ready',
     );
-    await waitUpToAMinute('it is told', () => moveCallbacks(since).length === 2);
+    await waitUntil('it is told', () => moveCallbacks(since).length === 2);
     expect(moveCallbacks(since)).toEqual([
       'before: package-move is waiting for this application',
       'after: from beta to alpha, planned (operator)',
@@ -158,10 +159,10 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     });
     const stop = { fault: 'stop', node: 'alpha' } as const;
     await lab.injectFault(stop);
-    await waitUpToAMinute('it is told the end', () => seen.length === 3);
+    await waitUntil('it is told the end', () => seen.length === 3);
     watch.stop();
     expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { warned: true }]);
-    await waitUpToAMinute(
+    await waitUntil(
       'the application is told',
       () => moveCallbacks(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)',
     );
@@ -174,7 +175,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     const since = output.length;
     await lab.injectFault({ fault: 'power-off', node: 'beta' });
     await answered('read', 'alpha');
-    await waitUpToAMinute('it is told', () => moveCallbacks(since).length === 2);
+    await waitUntil('it is told', () => moveCallbacks(since).length === 2);
     // A surviving coordinator may notice the missing answers before it declares the node offline.
     expect(moveCallbacks(since).join('; ')).toMatch(
       /^before: shop has already left beta; after: from beta to alpha, not planned \((?:node-lost|no-answer)\)$/,

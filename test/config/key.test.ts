@@ -1,21 +1,10 @@
-import {
-  chmodSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { addRotationKey, dropOldKey, KeyError, keyId, readClusterKeys, writeNewKeyFile } from '../../src/config/key.js';
+import { directoryForSuite } from '../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-key-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('key');
 
 test('a new key is 64 hex digits, mode 0600, and reads back', () => {
   const path = join(folder, 'new');

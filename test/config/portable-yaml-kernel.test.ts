@@ -1,16 +1,16 @@
 /** What baton writes and what the manual shows must mean the same after Debian's PyYAML, which Ansible uses, has saved it. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { importKeepalived } from '../../src/cli/setup/keepalived/import.js';
 import { ConfigEditor } from '../../src/config/editor.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { stringifyPortableYaml } from '../../src/config/portable-yaml.js';
 import { parseYamlDocument, stringifyYaml } from '../../src/config/reading/yaml-reader.js';
 import { manualPages, readRepositoryFile, repositoryFiles } from '../docs/markdown.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 import { SEED } from '../seed.js';
 
 const RESAVE = `import json, sys, yaml
@@ -87,8 +87,7 @@ describe.skipIf(!existsSync('/usr/lib/python3/dist-packages/yaml'))(
     }, 120_000);
 
     test('an imported configuration has the same digest, even if the file had an unquoted argument before', () => {
-      const folder = mkdtempSync(join(tmpdir(), 'baton-yaml-'));
-      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const folder = directoryForTest('yaml');
       const base = `cluster: shop\nkey: /key\nnets: { public: { heartbeat: public } }
 nodes: { no: { public: { primary: eth0, address: 10.77.0.1/24 } } }
 notify: [{ exec: [/bin/kill, -0, 1] }]`;

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { replaceFile, replaceFileSync, type ReplaceOptions } from '../../src/config/replace-file.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const isRoot = process.getuid!() === 0;
 let folder: string;
@@ -16,14 +16,14 @@ function attributes(name: string): { mode: number; uid: number; gid: number } {
 }
 
 beforeEach(() => {
-  folder = fs.mkdtempSync(join(tmpdir(), 'baton-replace-'));
+  folder = createTempDirectory('replace');
   fs.writeFileSync(at('file'), 'old');
   fs.chmodSync(at('file'), 0o660);
   if (isRoot) fs.chownSync(at('file'), 4241, 4242);
 });
 afterEach(() => {
   vi.restoreAllMocks();
-  fs.rmSync(folder, { recursive: true });
+  removeDirectory(folder);
 });
 
 describe.each([

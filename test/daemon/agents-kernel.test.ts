@@ -1,9 +1,8 @@
 /** Tests how resources behave on a real host, and the checks that run before they are used. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseMetadata } from '../../drivers/agent/metadata.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { parseCluster } from '../../src/config/parse.js';
@@ -14,9 +13,9 @@ import { ocfEnvironment } from '../../src/core/placement/ocf.js';
 import { programsInStartOrder } from '../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../config/storage-file.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { directoryForSuite } from '../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-agents-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('agents');
 
 const clusterOf = (resources: string) => parseCluster(storageConfigText(resources, 'exclusive: true'));
 const packageOf = (resources: string) => clusterOf(resources).packages[0]!;

@@ -2,11 +2,10 @@
  * Tests `baton arbiter clear` on what a former cluster left behind, using files as disks and a real etcd inside a
  * namespace.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { ArbiterDiskSet } from '../../drivers/arbiter/disk/disks.js';
 import { deriveDiskKey } from '../../drivers/arbiter/disk/layout.js';
 import { inspectDisk, initializeArbiterDisks, type ArbiterDiskSpec } from '../../drivers/arbiter/disk/preparation.js';
@@ -16,6 +15,7 @@ import { isProgramInPath } from '../../drivers/program.js';
 import { supportsDirectIo } from '../drivers/arbiter/direct-io.js';
 import { sampleArbiterRecord } from '../drivers/arbiter/sample-record.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const KEY = deriveDiskKey(Buffer.alloc(32, 7));
 const wanted: ArbiterDiskSpec = { cluster: 'shop', nodes: ['alpha', 'beta'], documentBytes: 65536, keys: [KEY] };
@@ -23,8 +23,7 @@ const wanted: ArbiterDiskSpec = { cluster: 'shop', nodes: ['alpha', 'beta'], doc
 const shop = { name: 'shop', timing: { nodeTimeoutMs: 40 } } as Cluster;
 
 let folder: string;
-beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'baton-clearing-'))));
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+beforeEach(() => (folder = directoryForTest('clearing')));
 
 describe.skipIf(!supportsDirectIo)('disks (needs a folder that takes direct I/O)', () => {
   const clear = (paths: string[], how = {}, cluster = shop): Promise<ClearArbiterResult> =>

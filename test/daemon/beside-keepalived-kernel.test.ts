@@ -1,13 +1,13 @@
 /** Runs `baton daemon --shadow` with the file from `baton import` on two hosts where a real keepalived is serving. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { waitUpToAMinute } from './systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 
 const KEEPALIVED = '/usr/sbin/keepalived';
 
@@ -53,7 +53,7 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-shadow-'));
+    folder = createTempDirectory('shadow');
     const lan = (spaces['lan'] = new Namespace('shadow', 'lan'));
     lan.ip('link add lan up type bridge');
     for (const [i, node] of ['alpha', 'beta'].entries()) {
@@ -72,24 +72,24 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
     writeFileSync(at('cluster.yaml'), `${NODES}key: ${at('key')}\n`);
     for (const words of [['keygen'], ['import', at('alpha.conf'), '--node', 'alpha', '--write']])
       execFileSync(process.execPath, baton(...words), { stdio: 'pipe' });
-    await waitUpToAMinute('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
+    await waitUntil('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
   });
 
   afterAll(async () => {
     await Promise.all(children.filter((child) => child.kill()).map((child) => once(child, 'exit')));
     for (const space of Object.values(spaces)) space.remove();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   test('a daemon in observe-only (shadow) mode changes and sends nothing, and keepalived is unaffected', async () => {
     const snapshot = (): unknown => ['alpha', 'beta'].map((node) => [stateOf(node), logs[`${node} keepalived`]]);
-    await waitUpToAMinute('keepalived has said so', () => logs['alpha keepalived']!.includes('Entering MASTER'));
+    await waitUntil('keepalived has said so', () => logs['alpha keepalived']!.includes('Entering MASTER'));
     const before = snapshot();
     for (const node of ['alpha', 'beta']) {
       const places = ['--run-dir', at(`${node}-run`), '--state-dir', at(`${node}-state`)];
       start(node, 'shadow', process.execPath, ...baton('daemon', '--shadow', '--node', node, ...places));
     }
-    await waitUpToAMinute('both watch', () =>
+    await waitUntil('both watch', () =>
       ['alpha', 'beta'].every((node) => logs[`${node} shadow`]!.includes('nic-health')),
     );
     // By then a normal batond would have polled, changed sysctls and removed the floating address.
@@ -99,9 +99,7 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
 
   test("when the master's NIC fails, baton in observe-only (shadow) mode only logs its interface failover, and keepalived fails over as usual", async () => {
     spaces['lan']!.ip('link set alpha-eth0 down');
-    await waitUpToAMinute('the shadow on beta sees the address come', () =>
-      logs['beta shadow']!.includes('put-by-other'),
-    );
+    await waitUntil('the shadow on beta sees the address come', () => logs['beta shadow']!.includes('put-by-other'));
     expect(logs['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
     expect(logs['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
     expect(logs['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
@@ -110,7 +108,7 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
   });
 
   test('on the node that receives the address, observe-only (shadow) mode predicts what baton would do for each likely fault', async () => {
-    await waitUpToAMinute('both are rehearsed', () => logs['beta shadow']!.includes('cut alpha.eth0'));
+    await waitUntil('both are rehearsed', () => logs['beta shadow']!.includes('cut alpha.eth0'));
     expect(logs['beta shadow']).toMatch(
       /"power-off alpha","baton":"would move the package to beta, with \d+ ms of downtime"/,
     );

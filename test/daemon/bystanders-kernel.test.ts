@@ -8,12 +8,12 @@
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFailed, test } from 'vitest';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { waitUpToAMinute } from './systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 
 const BATON = 'bin/baton.js';
 const NETWORKD = '/lib/systemd/systemd-networkd';
@@ -145,7 +145,7 @@ const replies = (address: string): number[] =>
 /** Waits for 20 more replies from the address. Returns how many requests since the first reply had none. */
 async function countLost(address: string): Promise<number> {
   const before = replies(address).length;
-  await waitUpToAMinute(`${address} answers`, () => replies(address).length >= before + 20);
+  await waitUntil(`${address} answers`, () => replies(address).length >= before + 20);
   const answered = new Set(replies(address));
   return Math.max(...answered) - Math.min(...answered) + 1 - answered.size;
 }
@@ -153,14 +153,14 @@ async function countLost(address: string): Promise<number> {
 afterAll(async () => {
   await Promise.all([...children.keys()].map(kill));
   for (const space of Object.values(spaces)) space.remove();
-  if (folder !== '') rmSync(folder, { recursive: true });
+  if (folder !== '') removeDirectory(folder);
 });
 
 test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
   'baton disturbs neither a router that reboots, nor a DHCP client, nor another cluster (needs root, systemd and dnsmasq)',
   { timeout: 600_000 },
   async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-bystanders-'));
+    folder = createTempDirectory('bystanders');
     onTestFailed(() => {
       for (const [name, log] of Object.entries(logs))
         if (/networkd|dnsmasq/.test(name)) console.error(`${name}:\n${log.slice(-2000)}`);
@@ -174,7 +174,7 @@ test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
       writeFileSync(at(`${cluster}.yaml`), `${text}key: ${at(`${cluster}.key`)}\n`);
       execFileSync(process.execPath, [BATON, 'keygen', '--config', at(`${cluster}.yaml`)], { stdio: 'pipe' });
     }
-    await waitUpToAMinute('the network is up', () => has('router', ROUTER) && has('alpha', FIRST_LEASE));
+    await waitUntil('the network is up', () => has('router', ROUTER) && has('alpha', FIRST_LEASE));
     startBatond('gamma', 'office', 'alpha');
     startBatond('delta', 'office', 'beta');
     startPing(OFFICE_VIP);
@@ -186,23 +186,20 @@ test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
 
     await stopNetworkd('router');
     const targetIsSilentFrom = replies(OFFICE_VIP).length;
-    await waitUpToAMinute('the router is off for 5 s', () => replies(OFFICE_VIP).length > targetIsSilentFrom + 50);
+    await waitUntil('the router is off for 5 s', () => replies(OFFICE_VIP).length > targetIsSilentFrom + 50);
     startNetworkd('router', ROUTER_NETWORK);
     const conflicts = (host: Host): string[] =>
       logs[`${host} networkd`]!.match(/.*(conflict|duplicate|declin).*/gi) ?? [];
     const isRouterBack = (): boolean => has('router', ROUTER) && has('router', ROUTER_V6);
-    await waitUpToAMinute(
-      'the router has tested its addresses',
-      () => isRouterBack() || conflicts('router').length > 0,
-    );
+    await waitUntil('the router has tested its addresses', () => isRouterBack() || conflicts('router').length > 0);
     expect.soft([isRouterBack(), conflicts('router')], 'the router').toEqual([true, []]);
     const routers = isRouterBack() ? [ROUTER, ROUTER_V6] : [];
     routers.forEach(startPing);
 
     assignLeases({ alpha: SECOND_LEASE, laptop: FIRST_LEASE });
-    await waitUpToAMinute('alpha has another lease', () => has('alpha', SECOND_LEASE));
+    await waitUntil('alpha has another lease', () => has('alpha', SECOND_LEASE));
     startNetworkd('laptop', DHCP_NETWORK);
-    await waitUpToAMinute(
+    await waitUntil(
       'the laptop has tested its lease',
       () => has('laptop', FIRST_LEASE) || conflicts('laptop').length > 0,
     );
@@ -216,11 +213,11 @@ test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
     rmSync(at('alpha-run'), { recursive: true });
     logs['alpha batond'] = '';
     startBatond('alpha', 'shop', 'alpha');
-    await waitUpToAMinute('alpha reports its address', () => logs['alpha batond']!.includes('"address-missing"'));
+    await waitUntil('alpha reports its address', () => logs['alpha batond']!.includes('"address-missing"'));
     startNetworkd('alpha', DHCP_NETWORK);
     spaces.lan.ip('link set beta0 down');
-    await waitUpToAMinute('beta uses its standby', () => spaces.beta.ip('address show eth1').includes('10.77.0.2/'));
-    await waitUpToAMinute('alpha has its lease', () => has('alpha', SECOND_LEASE));
+    await waitUntil('beta uses its standby', () => spaces.beta.ip('address show eth1').includes('10.77.0.2/'));
+    await waitUntil('alpha has its lease', () => has('alpha', SECOND_LEASE));
     await countLost(SHOP_VIP);
 
     for (const address of [...routers, FIRST_LEASE, OFFICE_VIP]) expect(await countLost(address), address).toBe(0);

@@ -3,11 +3,13 @@
  * keeper's unit.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
-import { hasSystemd, IsolatedSystemd, waitUpToAMinute } from './systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
+import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 const PATIENCE = { timeout: 30_000, interval: 200 };
 
@@ -52,7 +54,7 @@ notify:
 
     beforeAll(async () => {
       // Nothing below /tmp is trusted, and the machine has a /run of its own.
-      folder = mkdtempSync('/var/lib/baton-rights-');
+      folder = createTempDirectory('rights', '/var/lib');
       chmodSync(folder, 0o755);
       mkdirSync(at('state'), { mode: 0o700 });
       mkdirSync(at('home'), { mode: 0o700 });
@@ -77,7 +79,7 @@ ip address add 10.77.0.1/24 dev eth0`,
     }, 120_000);
     afterAll(async () => {
       await machine.end();
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     });
 
     it('batond stays sandboxed while health checks run as root or as their configured user', async () => {
@@ -99,7 +101,7 @@ ip address add 10.77.0.1/24 dev eth0`,
     it('no health check fails when systemd is re-executed or the process that launches the checks is restarted', async () => {
       sh("systemctl daemon-reexec; systemctl restart 'baton-launcher-*'");
       const before = lineCount('home/checked');
-      await waitUpToAMinute('checks go on', () => lineCount('home/checked') > before + 3);
+      await waitUntil('checks go on', () => lineCount('home/checked') > before + 3);
       expect(read('log')).not.toContain('check-failed');
     });
 

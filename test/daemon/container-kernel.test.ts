@@ -1,11 +1,12 @@
 /** Runs batond as PID 1 of a PID namespace, as a container runtime does. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SOCKET_NAME } from '../../src/client/protocol.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const PATIENCE = { timeout: 30_000, interval: 50 };
 const CONFIG = `cluster: lone
@@ -18,7 +19,7 @@ const childrenOf = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
 
 function startContainer(config: string): { runtime: number; socket: string; exited: Promise<unknown> } {
-  const folder = mkdtempSync('/var/lib/baton-container-');
+  const folder = createTempDirectory('container', '/var/lib');
   writeFileSync(join(folder, 'key'), 'ab'.repeat(32), { mode: 0o600 });
   writeFileSync(join(folder, 'cluster.yaml'), `key: ${folder}/key\n${config}`);
   const paths = `--config ${folder}/cluster.yaml --run-dir ${folder}/run --state-dir ${folder}/state`;
@@ -31,7 +32,7 @@ function startContainer(config: string): { runtime: number; socket: string; exit
   onTestFinished(async () => {
     runtime.kill('SIGKILL');
     await exited;
-    rmSync(folder, { recursive: true, maxRetries: 5 });
+    removeDirectory(folder);
   });
   return { runtime: runtime.pid!, socket: join(folder, 'run', SOCKET_NAME), exited };
 }

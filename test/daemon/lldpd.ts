@@ -1,10 +1,10 @@
 /** Runs Debian's lldpd in a namespace of the lab, until the end of the test. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 export const LLDPD = '/usr/sbin/lldpd';
 
@@ -15,7 +15,7 @@ interface Lldpd {
 
 /** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
 export function startLldpd(namespace: string, hostname: string, more: readonly string[] = []): Lldpd {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-lldpd-'));
+  const folder = createTempDirectory('lldpd');
   chmodSync(folder, 0o755);
   const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
   const settings = [
@@ -36,7 +36,7 @@ export function startLldpd(namespace: string, hostname: string, more: readonly s
   };
   onTestFinished(async () => {
     await stop();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
   return { stop, neighbors: () => execFileSync('lldpcli', ['-u', socket, 'show', 'neighbors'], { encoding: 'utf8' }) };
 }

@@ -5,8 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { buildNginxCluster, KILL_NGINX, PREPARE_DEBIAN_NGINX, runOnNode } from '../bench/debian-nginx.js';
 import { missingProgramHint, SITE_RESOURCE, withWebSite, type WebSiteFixture } from '../bench/web-site.js';
+import { waitUntil } from '../kit/wait.js';
 import { buildRelease, whyReleasesUnavailable } from '../release.js';
-import { hasSystemd, waitUpToAMinute } from './systemd.js';
+import { hasSystemd } from './systemd.js';
 
 const unavailable =
   kernelLabUnavailableReason() ??
@@ -45,7 +46,7 @@ async function restartDaemon(site: WebSiteFixture, meanwhile = ':'): Promise<voi
   const daemon = () => site.ask('alpha', (control) => control.status());
   const { pid } = (await daemon())!;
   await runOnNode(site, 'alpha', `${meanwhile}; systemctl restart batond`);
-  await waitUpToAMinute('batond adopts the package', async () => {
+  await waitUntil('batond adopts the package', async () => {
     const now = await daemon();
     return now?.pid !== pid && now?.status.gate === 'open';
   });

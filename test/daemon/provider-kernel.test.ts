@@ -2,13 +2,14 @@
  * Runs real daemons and the real hcloud against an imitation of the Hetzner Cloud API that is slow, fails, limits the
  * rate and applies claims late. Each test continues from the last.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { currentConditions } from '../../src/companion/notify/conditions.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';
 import { plainNetwork } from '../bench/network.js';
 import { FakeHetznerApi, HETZNER_TOKEN } from '../drivers/provider/hetzner-api.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { repetitions } from '../repetitions.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -47,7 +48,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
   };
 
   beforeAll(async () => {
-    folder = mkdtempSync('/var/lib/baton-provider-');
+    folder = createTempDirectory('provider', '/var/lib');
     const environmentFile = `${folder}/hetzner.env`;
     const web = {
       nodes: Object.keys(IDS),
@@ -68,7 +69,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
   afterAll(async () => {
     await api.close();
     await lab.destroy();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   it('a locked and slow API: every node shows the wait, until the accepted claim has taken effect', async () => {

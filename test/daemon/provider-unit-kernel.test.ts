@@ -1,23 +1,24 @@
 /** Tests a shipped provider command and its host checks under the shipped unit, for a package without resources. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { batonExecutablePath } from '../../src/config/version.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
 import { FakeHetznerApi, UNKNOWN_SERVER } from '../drivers/provider/hetzner-api.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 test.skipIf(!asRoot || !hasSystemd || !existsSync('/usr/bin/hcloud'))(
   'hcloud reaches its API under batond.service, and check --host tests it (needs root, systemd and hcloud-cli)',
   { timeout: 180_000 },
   async () => {
-    const folder = mkdtempSync('/var/lib/baton-provider-');
+    const folder = createTempDirectory('provider', '/var/lib');
     const namespace = new Namespace('provunit', 'a');
     const api = new FakeHetznerApi(['203.0.113.10']);
     onTestFinished(async () => {
       await api.close();
       namespace.remove();
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     });
     await api.listen(namespace.name, '127.0.0.1', folder);
     mkdirSync(`${folder}/state`, { mode: 0o700 });

@@ -9,7 +9,8 @@ import { parse, stringify } from 'yaml';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { readCachedConfig } from '../../src/daemon/startup/config-cache.js';
 import { plainNetwork } from '../bench/network.js';
-import { processName, waitUpToAMinute } from './systemd.js';
+import { waitUntil } from '../kit/wait.js';
+import { processName } from './systemd.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const at = (last: number) => `10.77.0.${last}`;
@@ -27,7 +28,7 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     return lab.pathOf(node, name);
   };
   const allRun = (number: number) =>
-    waitUpToAMinute(`all have revision ${number}`, async () => {
+    waitUntil(`all have revision ${number}`, async () => {
       const all = await Promise.all(NODES.map((node) => lab.status(node)));
       return all.every((it) => it?.file?.number === number && it.file.state === 'settled');
     });
@@ -36,7 +37,7 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     await lab.build(plainNetwork(NODES, [], { packages: packagesWith(100) }));
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
-    await waitUpToAMinute('web is served', () => lab.currentOwner(at(100)) === 'alpha');
+    await waitUntil('web is served', () => lab.currentOwner(at(100)) === 'alpha');
   });
   afterAll(() => lab.destroy());
 
@@ -75,9 +76,9 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     mkdirSync(lab.pathOf('alpha', 'cluster.yaml.new'));
     expect(await baton('alpha', 'apply --revision 1 --no-rehearsal')).toMatchObject({ code: 0 });
     await allRun(3);
-    await waitUpToAMinute('beta has written it', () => !fileOn('beta').includes(at(101)));
+    await waitUntil('beta has written it', () => !fileOn('beta').includes(at(101)));
     const [runDir, config] = [lab.pathOf('beta', 'run'), lab.pathOf('beta', 'cluster.yaml')];
-    await waitUpToAMinute('a restart of beta need not read it', () => readCachedConfig(runDir, config) !== null);
+    await waitUntil('a restart of beta need not read it', () => readCachedConfig(runDir, config) !== null);
     expect(fileOn('gamma')).toContain(at(102));
     expect((await baton('gamma', 'apply --reload')).stderr).toMatch(/revision 3 arrived from alpha after/);
     const log: unknown = JSON.parse((await baton('beta', 'file log --json')).stdout);
@@ -100,7 +101,7 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     );
     expect(await baton('beta', 'rollback --no-rehearsal')).toMatchObject({ code: 0 });
     await allRun(4);
-    await waitUpToAMinute('beta has written it', () => fileOn('beta').includes(at(101)));
+    await waitUntil('beta has written it', () => fileOn('beta').includes(at(101)));
     const { stdout } = await baton('beta', 'events --since 10m --package web --last 1');
     expect(stdout).toMatch(/^.*web.*\n$/);
   });
@@ -115,18 +116,18 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     expect(companion()).toBeUndefined();
     const next = write('beta', 'next.yaml', { console: { listen: '127.0.0.1:7780' } });
     expect(await baton('beta', `apply ${next} --no-rehearsal`)).toMatchObject({ code: 0 });
-    await waitUpToAMinute('beta has written it', () => fileOn('beta').includes('7780'));
+    await waitUntil('beta has written it', () => fileOn('beta').includes('7780'));
     process.kill(Number(companion()), 'SIGKILL');
-    await waitUpToAMinute('the alarm', async () => (await alarms())?.includes('companion'));
+    await waitUntil('the alarm', async () => (await alarms())?.includes('companion'));
 
     const headers = { authorization: `Bearer ${(await baton('beta', 'console --token')).stdout.trim()}` };
     const scrape = `fetch('http://127.0.0.1:7780/metrics', ${JSON.stringify({ headers })}).then((it) => it.text()).then(console.log, () => {})`;
     const inBeta = ['netns', 'exec', lab.namespaceOf('beta'), process.execPath, '-e', scrape];
-    await waitUpToAMinute('it serves metrics', () =>
+    await waitUntil('it serves metrics', () =>
       /^baton_up.* 1$/m.test(execFileSync('ip', inBeta, { encoding: 'utf8' })),
     );
 
     await lab.injectFault({ fault: 'kill', node: 'beta' });
-    await waitUpToAMinute('it ends', () => companion() === undefined);
+    await waitUntil('it ends', () => companion() === undefined);
   });
 });

@@ -11,7 +11,7 @@ import { parseFault } from '../../drivers/scenario/fault.js';
 import { whySharedDiskUnavailable, withSharedDisk, type SharedDiskFixture } from '../bench/shared-disk.js';
 import { DATABASE_FAULTS, runDatabaseScenario, whyPostgresqlUnavailable } from '../bench/storage-scenarios.js';
 import { SITE_RESOURCE } from '../bench/web-site.js';
-import { waitUpToAMinute } from './systemd.js';
+import { waitUntil } from '../kit/wait.js';
 
 const noStorage = whySharedDiskUnavailable();
 const noNfs = whySharedDiskUnavailable({
@@ -80,7 +80,7 @@ test.skipIf(noNfs)(`an NFS client keeps reading a file through a planned move an
       await injected;
       injected = faults.shift()!();
       // The client continues reading while no node serves.
-      await waitUpToAMinute('the address is dark', () => disk.lab.currentOwner(SITE_RESOURCE.address) === null);
+      await waitUntil('the address is dark', () => disk.lab.currentOwner(SITE_RESOURCE.address) === null);
     }
     await injected;
     expect(hash.digest('hex')).toBe(readFileSync(join(disk.folder, 'sum'), 'utf8').split(' ')[0]);
@@ -132,7 +132,7 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
         'ports',
       );
       void disk.move('beta').catch(() => undefined);
-      await waitUpToAMinute('beta is about to mount', () => existsSync(begun));
+      await waitUntil('beta is about to mount', () => existsSync(begun));
       await disk.lab.injectFault(parseFault('freeze beta'));
       await waitForAlarm(
         disk,
@@ -140,7 +140,7 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
         /beta may still .* no fence agent can cut its power or its storage access\. If you are certain that beta is powered off, run: baton node fenced beta/,
       );
       disk.write('go', '');
-      await waitUpToAMinute('beta has mounted, long after its lease', () => disk.mountingNodes().join() === 'beta');
+      await waitUntil('beta has mounted, long after its lease', () => disk.mountingNodes().join() === 'beta');
       await disk.powerOff('beta');
       expect((await baton(disk, 'gamma', 'node fenced beta')).code).toBe(0);
       expect([disk.mountingNodes(), disk.doubles]).toEqual([['alpha'], 0]);
@@ -158,7 +158,7 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
       await baton(disk, 'gamma', 'node halt beta');
       await baton(disk, 'gamma', 'node run alpha');
       await baton(disk, 'gamma', 'node run beta');
-      await waitUpToAMinute('alpha is warm', async () => (await disk.processes('alpha', 'sleep')).length === 1);
+      await waitUntil('alpha is warm', async () => (await disk.processes('alpha', 'sleep')).length === 1);
       disk.shell(`${disk.nsenterCommand('alpha').join(' ')} mount ${disk.folder}/disk ${disk.mountPoint}`);
       await disk.lab.injectFault(parseFault('restart alpha'));
       await waitForAlarm(disk, 'alpha', /Filesystem is active, but baton did not start it/);
@@ -166,7 +166,7 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
       await baton(disk, 'gamma', 'package enable web');
       await waitForAlarm(disk, 'beta', /web did not stop completely on alpha\. .*baton package clear web/);
       disk.shell(`${disk.nsenterCommand('alpha').join(' ')} umount ${disk.mountPoint}`);
-      await waitUpToAMinute('it runs again', () => disk.lab.currentOwner(SITE_RESOURCE.address) !== null);
+      await waitUntil('it runs again', () => disk.lab.currentOwner(SITE_RESOURCE.address) !== null);
       expect(disk.doubles).toBe(0);
     }),
   );
@@ -191,7 +191,7 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
         '-c',
         `cd ${mountPoint}; exec sleep 1000`,
       );
-      await waitUpToAMinute('it is in use', async () => (await disk.processes('alpha', 'sleep')).length === 2);
+      await waitUntil('it is in use', async () => (await disk.processes('alpha', 'sleep')).length === 2);
       await disk.move('beta');
       expect([user.signalCode, disk.mountingNodes()]).toEqual(['SIGKILL', ['beta']]);
 
@@ -203,12 +203,9 @@ describe.skipIf(noStorage)(`shared storage is never mounted on two nodes ${noSto
       expect(disk.lab.currentOwner(SITE_RESOURCE.address)).toBe('beta');
       expect(disk.shell(`ip -n ${disk.lab.namespaceOf('beta')} address`)).toMatch(/valid_lft \d{8}sec/);
       await Promise.all(stops.map((stop) => disk.lab.clearFault(stop)));
-      await waitUpToAMinute('the cluster runs', async () => (await baton(disk, 'alpha', 'cluster run')).code === 0);
+      await waitUntil('the cluster runs', async () => (await baton(disk, 'alpha', 'cluster run')).code === 0);
       expect(await disk.processes('beta', 'sleep')).toEqual(service);
-      await waitUpToAMinute(
-        'all nodes are ready',
-        async () => (await baton(disk, 'gamma', 'check --cluster')).code === 0,
-      );
+      await waitUntil('all nodes are ready', async () => (await baton(disk, 'gamma', 'check --cluster')).code === 0);
       await disk.lab.injectFault(parseFault('kill beta'));
       await disk.waitUntilServedBy('alpha');
       expect([disk.doubles, disk.lab.overlaps()]).toEqual([0, []]);

@@ -1,18 +1,18 @@
 /** Tests the startup of a real daemon. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Control } from '../../src/client/control.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { waitUpToAMinute } from './systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 
 /** Starts a daemon and resolves as soon as its control socket accepts connections. */
 async function start(nics: number) {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-start-'));
+  const folder = createTempDirectory('start');
   const at = (name: string) => join(folder, name);
   const ns = new Namespace('start', 'a');
   const names = Array.from({ length: nics }, (_, i) => `eth${i}`);
@@ -29,7 +29,7 @@ async function start(nics: number) {
     child.kill('SIGKILL');
     await ended;
     ns.remove();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
   for (; child.exitCode === null; await sleep(1)) {
     const control = await Control.connect(at('run')).catch(() => null);
@@ -54,6 +54,6 @@ describe.skipIf(!asRoot)('a daemon that starts (needs root: network namespaces)'
     expect((await control.status()).status.nics).toHaveLength(20);
     const nameOf = (task: string) => readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim();
     const hands = () => readdirSync(`/proc/${pid}/task`).filter((task) => nameOf(task) === 'baton-hands');
-    await waitUpToAMinute('the first threads are gone', () => hands().length === 1);
+    await waitUntil('the first threads are gone', () => hands().length === 1);
   });
 });

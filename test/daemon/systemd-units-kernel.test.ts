@@ -2,15 +2,16 @@
  * Tests `systemd:` resources under a real systemd: first each command separately, then under batond with the shipped
  * unit file.
  */
-import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { wrapSystemctlCommandInScript } from '../../drivers/keeper/systemd-unit.js';
 import type { ProgramRun } from '../../src/core/input.js';
 import { monitorResult, commandResult, interpretProgramProbe } from '../../src/core/takeover/program/result.js';
 import { asRoot } from '../drivers/linux/inside.js';
-import { hasSystemd, IsolatedSystemd, waitUpToAMinute } from './systemd.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
+import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 const SLEEP = 'ExecStart=/bin/sleep infinity';
 const UMBRELLA = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true';
@@ -76,9 +77,9 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
   const show = (unit: string, property: string): Promise<string> =>
     sh(`systemctl show --value -p ${property} '${unit}'`);
   const reaches = (unit: string, state: string): Promise<void> =>
-    waitUpToAMinute(`${unit} is ${state}`, async () => (await show(unit, 'SubState')) === state);
+    waitUntil(`${unit} is ${state}`, async () => (await show(unit, 'SubState')) === state);
   const exists = (path: string): Promise<void> =>
-    waitUpToAMinute(`${path} exists`, async () => (await machine.exec('test', '-e', path)).code === 0);
+    waitUntil(`${path} exists`, async () => (await machine.exec('test', '-e', path)).code === 0);
 
   /** Runs the command as the keeper driver would, and returns the finished run. */
   async function run(
@@ -116,15 +117,15 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
   async function crash(unit: string): Promise<void> {
     const pid = await show(unit, 'MainPID');
     await sh(`kill -KILL ${pid}`);
-    await waitUpToAMinute(`${unit} has crashed`, async () => (await show(unit, 'MainPID')) !== pid);
+    await waitUntil(`${unit} has crashed`, async () => (await show(unit, 'MainPID')) !== pid);
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-units-'));
+    folder = createTempDirectory('units');
     for (const [name, text] of Object.entries(UNITS)) writeFileSync(join(folder, `unit-${name}`), `${text}\n`);
     machine = new IsolatedSystemd({ folder });
     await machine.booted();
-    await waitUpToAMinute(
+    await waitUntil(
       'basic.target',
       async () => (await machine.exec('systemctl', 'is-active', 'basic.target')).code === 0,
     );
@@ -136,7 +137,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
   });
   afterAll(async () => {
     await machine.end();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   test('a killed unit that must never run on two nodes stays down until baton starts it again, even if baton did not start it originally', async () => {
@@ -170,10 +171,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     await sh('systemctl start upholder.target');
     await reaches('upheld.service', 'running');
     await succeeds('kill', 'upheld.service');
-    await waitUpToAMinute(
-      'systemd has tried to start it',
-      async () => (await show('upheld', 'ConditionResult')) === 'no',
-    );
+    await waitUntil('systemd has tried to start it', async () => (await show('upheld', 'ConditionResult')) === 'no');
     expect(await show('upheld', 'MainPID')).toBe('0');
     await sh('systemctl stop upholder.target');
   });
@@ -278,7 +276,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     await sh('rm /run/may-recover');
     await crash('delayed.service');
     const crashedAt = performance.now();
-    await waitUpToAMinute('the restart times out', async () =>
+    await waitUntil('the restart times out', async () =>
       /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)),
     );
     expect(performance.now() - crashedAt).toBeGreaterThan(3500);
@@ -311,9 +309,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     expect(await monitor('slow.service')).toBe('well: active');
 
     await sh('rm /run/may-start; systemctl restart --no-block slow');
-    await waitUpToAMinute('the restart times out', async () =>
-      /^ill: .*exceeded/.test(await monitor('slow.service', 100)),
-    );
+    await waitUntil('the restart times out', async () => /^ill: .*exceeded/.test(await monitor('slow.service', 100)));
     await sh('touch /run/may-start');
   });
 
@@ -403,7 +399,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
       expect(await show('batond', 'ActiveState')).toBe(isOld ? 'active' : 'inactive');
       await sh('touch /run/disk');
       await reaches('batond.service', 'running');
-      await waitUpToAMinute('the package runs', () =>
+      await waitUntil('the package runs', () =>
         /"event":"package".*"to":"running"/.test(readFileSync(join(folder, 'log'), 'utf8')),
       );
 

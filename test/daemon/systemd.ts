@@ -2,9 +2,9 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { batonExecutablePath, packageRoot } from '../../src/config/version.js';
+import { waitUntil } from '../kit/wait.js';
 
 const SYSTEMD = '/lib/systemd/systemd';
 /**
@@ -77,11 +77,7 @@ exec env -i container=lxc /usr/bin/setpriv --bounding-set -sys_module,-sys_time,
 
 /** Waits until the condition holds, and throws an error if that takes more than a minute. */
 export async function waitUpToAMinute(what: string, condition: () => unknown): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`not within a minute: ${what}`);
-    await sleep(50);
-  }
+  await waitUntil(what, condition);
 }
 
 let count = 0;
@@ -108,7 +104,7 @@ export class IsolatedSystemd {
 
   booted(): Promise<void> {
     const { pid } = this.#outer;
-    return waitUpToAMinute('systemd boots', () => {
+    return waitUntil('systemd boots', () => {
       this.#init = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim();
       return processName(this.#init) === 'systemd';
     });
@@ -138,7 +134,7 @@ export class IsolatedSystemd {
     this.#outer.kill('SIGKILL');
     await this.#ended;
     const remove = `find ${this.#group} -depth -type d -exec rmdir {} +`;
-    await waitUpToAMinute('its control groups go', () => spawnSync('sh', ['-c', remove]).status === 0);
+    await waitUntil('its control groups go', () => spawnSync('sh', ['-c', remove]).status === 0);
   }
 }
 

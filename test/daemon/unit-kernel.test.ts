@@ -1,10 +1,10 @@
 /** Tests docs/batond.service under a private systemd that runs as PID 1 in separate namespaces. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 const baton = resolve('bin/baton.js');
@@ -25,13 +25,13 @@ describe.skipIf(!asRoot || !hasSystemd)('the unit (needs root and systemd)', () 
   let machine: IsolatedSystemd;
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-unit-'));
+    folder = createTempDirectory('unit');
     mkdirSync(join(folder, 'state'), { mode: 0o700 });
     execFileSync(process.execPath, [baton, 'keygen', '--out', join(folder, 'key')]);
   });
   afterEach(async () => {
     await machine.end();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   async function boot(file: string): Promise<void> {

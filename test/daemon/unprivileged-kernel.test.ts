@@ -1,10 +1,10 @@
 /** Tests batond in a user namespace, where root has privileges only inside the container. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const baton = resolve('bin/baton.js');
 const TIMEOUT_MS = 120_000;
@@ -26,11 +26,10 @@ ip link set br0 up; ip link set lo up; ip address add 10.77.0.1/24 dev eth0
 describe.skipIf(!asRoot)('in an unprivileged container (needs root)', () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-container-'));
+    folder = directoryForTest('container');
     writeFileSync(join(folder, 'cluster.yaml'), FILE.replace('cluster.key', join(folder, 'cluster.key')));
     spawnSync(process.execPath, [baton, 'keygen', '--out', join(folder, 'cluster.key')]);
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   function inside(script: string): { status: number | null; stdout: string; stderr: string } {
     const env = {

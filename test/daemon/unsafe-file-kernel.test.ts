@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { Control } from '../../src/client/control.js';
 import { plainNetwork } from '../bench/network.js';
-import { waitUpToAMinute } from './systemd.js';
+import { waitUntil } from '../kit/wait.js';
 
 const reason = kernelLabUnavailableReason();
 
@@ -17,7 +17,7 @@ test.skipIf(reason)(
     await lab.build(plainNetwork(['alpha'], [], { packages: { web } }));
     const path = lab.pathOf('alpha', 'cluster.yaml');
     const servesWithAlarm = () =>
-      waitUpToAMinute('web is served and the alarm is raised', async () => {
+      waitUntil('web is served and the alarm is raised', async () => {
         const alarms = (await lab.status('alpha'))?.alarms ?? [];
         return alarms.some(({ what }) => what === 'file-unsafe') && lab.currentOwner('10.77.0.100') === 'alpha';
       });

@@ -7,20 +7,19 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespa
 import { runningProgramPids } from '../../drivers/namespaces/programs.js';
 import { replayRecordings } from '../../src/simulation/replay/replay.js';
 import { plainNetwork } from '../bench/network.js';
+import { waitUntil } from '../kit/wait.js';
 import { buildRelease, digestsComputedBy, whyReleasesUnavailable, RELEASES, type Release } from '../release.js';
-import { waitUpToAMinute } from './systemd.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 
 function controlsOf(lab: NamespacesLab) {
-  const holds = (node: string) =>
-    waitUpToAMinute(`${node} holds the address`, () => lab.currentOwner(ADDRESS) === node);
+  const holds = (node: string) => waitUntil(`${node} holds the address`, () => lab.currentOwner(ADDRESS) === node);
   const operate = async (node: string, command: string) =>
     expect(await lab.runCommand(node, command.split(' ')), command).toMatchObject({ code: 0 });
   const waitForQuorum = () =>
-    waitUpToAMinute('all nodes have a quorum', async () => {
+    waitUntil('all nodes have a quorum', async () => {
       const all = await Promise.all(NODES.map((node) => lab.status(node)));
       return all.every((it) => it?.membership?.quorum && it.peers.every(({ health }) => health === 'alive'));
     });
@@ -105,13 +104,13 @@ function testUpgradeWithPrograms(release: Release): void {
   const programsOn = (node: string) => runningProgramPids(lab.namespaceOf(node), 'web');
   const runsOnlyOn = async (node: 'alpha' | 'beta') => {
     await holds(node);
-    await waitUpToAMinute(`only ${node} runs both programs`, async () => {
+    await waitUntil(`only ${node} runs both programs`, async () => {
       const [here, there] = await Promise.all([node, node === 'alpha' ? 'beta' : 'alpha'].map(programsOn));
       return here!.length === 2 && there!.length === 0;
     });
   };
   const checksPass = () =>
-    waitUpToAMinute('every node knows that the check passes on alpha and beta', async () => {
+    waitUntil('every node knows that the check passes on alpha and beta', async () => {
       const all = await Promise.all(NODES.map((node) => lab.status(node)));
       return all.every((it) => ['alpha', 'beta'].every((node) => it?.packages[0]?.checks?.[node]?.passes));
     });

@@ -9,8 +9,8 @@ import { describeAlarms } from '../../src/render/alarm/describe.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
 import type { NodeStatus } from '../../src/core/status.js';
 import { plainNetwork } from '../bench/network.js';
+import { waitUntil } from '../kit/wait.js';
 import { buildRelease, whyReleasesUnavailable, type Release } from '../release.js';
-import { waitUpToAMinute } from './systemd.js';
 
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 const NODES = ['alpha', 'beta'];
@@ -59,7 +59,7 @@ async function buildLab(release: Release, addresses: string[], file: object): Pr
 }
 
 async function waitUntilSettled(lab: NamespacesLab): Promise<void> {
-  await waitUpToAMinute('both nodes are online, and see all packages running', async () => {
+  await waitUntil('both nodes are online, and see all packages running', async () => {
     const all = await Promise.all(NODES.map((node) => lab.status(node)));
     return all.every((it) => it?.peers[0]?.health === 'alive' && it.packages.every(({ state }) => state === 'running'));
   });
@@ -134,7 +134,7 @@ describe.skipIf(reason)(`a rolling upgrade raises no critical alarm and moves no
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
     await waitUntilSettled(lab);
-    await waitUpToAMinute('each virtual IP is on its preferred node', () =>
+    await waitUntil('each virtual IP is on its preferred node', () =>
       INSTANCES.every(({ address, owner }) => lab.currentOwner(address) === owner),
     );
 
@@ -155,7 +155,7 @@ describe.skipIf(reason)(`a rolling upgrade raises no critical alarm and moves no
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
     await waitUntilSettled(lab);
-    await waitUpToAMinute('a node answers', () => lab.currentOwner(address) !== null);
+    await waitUntil('a node answers', () => lab.currentOwner(address) !== null);
 
     await expectQuietUpgrade(lab, [address]);
 

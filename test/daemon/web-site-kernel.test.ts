@@ -15,7 +15,8 @@ import {
   writeNginxConfig,
   runNginxScenario,
 } from '../bench/web-scenarios.js';
-import { hasSystemd, waitUpToAMinute } from './systemd.js';
+import { waitUntil } from '../kit/wait.js';
+import { hasSystemd } from './systemd.js';
 import { repetitions } from '../repetitions.js';
 
 const RESTARTS = repetitions(1);
@@ -77,7 +78,7 @@ test.skipIf(noSystemd)(
           const { pid } = (await daemon())!;
           if (how === 'upgrade') site.install(`0.1.${n}`);
           alpha.run('systemctl', ...(how === 'kill' ? ['kill', '--signal=KILL'] : ['restart', '--no-block']), 'batond');
-          await waitUpToAMinute(`batond adopts the package after ${how} ${n}`, async () => {
+          await waitUntil(`batond adopts the package after ${how} ${n}`, async () => {
             const now = await daemon();
             return now?.pid !== pid && now?.status.gate === 'open';
           });
@@ -86,16 +87,13 @@ test.skipIf(noSystemd)(
       expect(await site.processes('alpha', 'nginx')).toEqual(before.nginx);
       expect(readFileSync(calls, 'utf8')).toBe('alpha start\n');
       // A probe may be in flight while the probes are counted.
-      await waitUpToAMinute('every probe is answered', () => lost() <= lostBefore);
+      await waitUntil('every probe is answered', () => lost() <= lostBefore);
 
       alpha.run('systemctl', 'stop', 'batond');
       await site.waitUntilServedBy('beta');
       expect(readFileSync(calls, 'utf8')).toBe('alpha start\nalpha halt\nbeta start\n');
       expect(await site.processes('alpha', 'nginx')).toEqual([]);
-      await waitUpToAMinute(
-        'the keeper ends',
-        async () => (await site.processes('alpha', 'baton-keeper')).length === 0,
-      );
+      await waitUntil('the keeper ends', async () => (await site.processes('alpha', 'baton-keeper')).length === 0);
     }),
 );
 
@@ -111,7 +109,7 @@ test.skipIf(noSystemd)(
       const routes = (node: string) =>
         String(execFileSync('ip', ['-n', site.lab.namespaceOf(node), 'route', 'show', 'table', 'all']));
       expect(['alpha', 'beta'].filter((node) => routes(node).includes('10.88.0.0/16'))).toEqual(['beta']);
-      await waitUpToAMinute(
+      await waitUntil(
         'both have the same unit',
         async () => (await site.lab.runCommand('gamma', ['check', '--cluster'])).code === 0,
       );

@@ -12,6 +12,7 @@ import { packageRoot } from '../../src/config/version.js';
 import type { JournalEntry } from '../../src/core/status.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { NamespaceProcess } from '../drivers/linux/process.js';
+import { waitUntil, type WaitOptions } from '../kit/wait.js';
 import {
   configureNode,
   CONTAINER_IPS,
@@ -47,7 +48,7 @@ const UDP_SILENCE_MS = 1200;
 /** The test ends the drain itself, so that a busy host cannot let the deadline overtake the clients. */
 const DRAIN = '5m';
 const CLIENT_NICENESS = -10;
-const CHANGE_WITHIN_MS = 60_000;
+const PATIENCE: WaitOptions = { withinMs: 60_000, everyMs: 250 };
 
 export type Place = keyof typeof PLACES;
 
@@ -113,11 +114,6 @@ async function buildNetwork(lab: NamespacesLab, setUp: HostSetUp, bond?: BondMod
   }
 }
 
-async function waitUntil(lab: NamespacesLab, what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  for (const deadline = lab.now() + CHANGE_WITHIN_MS; !(await isTrue()); await sleep(250))
-    if (lab.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
-}
-
 /** Asks alpha to move both packages to beta, and throws its answer if that fails. */
 async function moveBoth(lab: NamespacesLab, options: { dryRun?: true; endDrain?: true } = {}): Promise<void> {
   const answers = await Promise.all(
@@ -136,12 +132,15 @@ async function runsBoth(lab: NamespacesLab, name: string): Promise<boolean> {
 
 async function startCluster(lab: NamespacesLab): Promise<void> {
   await Promise.all(NODES.map((node) => lab.startDaemon(node)));
-  await waitUntil(lab, 'alpha runs the packages', () => runsBoth(lab, 'alpha'));
-  await waitUntil(lab, 'beta is ready', () =>
-    moveBoth(lab, { dryRun: true }).then(
-      () => true,
-      () => false,
-    ),
+  await waitUntil('alpha runs the packages', () => runsBoth(lab, 'alpha'), PATIENCE);
+  await waitUntil(
+    'beta is ready',
+    () =>
+      moveBoth(lab, { dryRun: true }).then(
+        () => true,
+        () => false,
+      ),
+    PATIENCE,
   );
 }
 
@@ -152,7 +151,7 @@ async function observeMove(lab: NamespacesLab, servers: Traffic[], clients: Traf
   lab.begin();
   // The answer comes only after the move has been verified, and new clients must not wait that long.
   const moved = moveBoth(lab);
-  await Promise.race([moved, waitUntil(lab, 'beta runs the packages', () => runsBoth(lab, 'beta'))]);
+  await Promise.race([moved, waitUntil('beta runs the packages', () => runsBoth(lab, 'beta'), PATIENCE)]);
   await Promise.all(clients.map((client) => client.call('start', ['new'], ADDRESSES)));
   await sleep(AFTER_MOVE_MS);
   await Promise.all(clients.map((client) => client.call('finish')));
@@ -162,13 +161,21 @@ async function observeMove(lab: NamespacesLab, servers: Traffic[], clients: Traf
   await sleep(UDP_SILENCE_MS);
   await moved;
   await moveBoth(lab, { endDrain: true });
-  await waitUntil(lab, 'the drain has ended', async () => {
-    return (await lab.status('beta'))?.packages.every(({ drain }) => drain === undefined) ?? false;
-  });
+  await waitUntil(
+    'the drain has ended',
+    async () => {
+      return (await lab.status('beta'))?.packages.every(({ drain }) => drain === undefined) ?? false;
+    },
+    PATIENCE,
+  );
   const late = await Promise.all(clients.map((client) => client.call('collect', ['endless'])));
-  await waitUntil(lab, 'alpha has released the addresses', async () => {
-    return !JSON.stringify(await lab.kernelState('alpha')).includes(VIRTUAL_IPS.drained[0]);
-  });
+  await waitUntil(
+    'alpha has released the addresses',
+    async () => {
+      return !JSON.stringify(await lab.kernelState('alpha')).includes(VIRTUAL_IPS.drained[0]);
+    },
+    PATIENCE,
+  );
   const cells = (Object.keys(PLACES) as Place[]).flatMap((place, i) =>
     KINDS.flatMap((kind) =>
       (['IPv4', 'IPv6'] as const).map((family, f): Cell => {

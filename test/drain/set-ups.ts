@@ -7,6 +7,7 @@
  */
 import { loadNftRules, runIpBatch, setSysctls } from '../../drivers/namespaces/shell.js';
 import { SWITCH_BRIDGE_NAME, type NamespaceResolver } from '../../drivers/namespaces/topology.js';
+import { addNamespace } from '../kit/namespace.js';
 
 export const NODES = ['alpha', 'beta'] as const;
 export const BOND_MODES = ['active-backup', '802.3ad', 'balance-alb'] as const;
@@ -73,7 +74,7 @@ async function createBond({ name, ports, namespaceOf }: LabNode, mode: BondMode)
 
 /** Creates a host whose `eth0` is connected to the interface `nic` of the node. */
 async function attachHost({ name, namespaceOf }: LabNode, host: string, nic: string): Promise<void> {
-  await runIpBatch(undefined, [`netns add ${namespaceOf(host)}`]);
+  addNamespace(namespaceOf(host));
   await setSysctls(namespaceOf(host), { 'net/ipv6/conf/default/accept_dad': 0 });
   await runIpBatch(namespaceOf(name), [`link add name ${nic} up type veth peer name eth0 netns ${namespaceOf(host)}`]);
   await runIpBatch(namespaceOf(host), ['link set lo up', 'link set eth0 up']);

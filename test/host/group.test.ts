@@ -1,9 +1,9 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { retryGroupLookupUntilFound, lookUpGroupId, checkSocketGroup } from '../../src/host/group.js';
 import type { Cluster } from '../../src/config/cluster.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 /** A fake `getent` takes the place of a directory server behind the host's name service. */
 describe('the group of the control socket', () => {
@@ -13,12 +13,12 @@ describe('the group of the control socket', () => {
     chmodSync(join(folder, 'getent'), 0o755);
   };
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-getent-'));
+    folder = createTempDirectory('getent');
     vi.stubEnv('PATH', `${folder}${delimiter}${process.env['PATH']}`);
   });
   afterEach(() => {
     vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   it('a local group is resolved without the name service', async () => {

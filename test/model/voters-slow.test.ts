@@ -1,18 +1,17 @@
 /** Checks the voting rules exhaustively with Spin, and shows that the model fails without each rule that it is meant to prove. */
 import { execFile, spawnSync } from 'node:child_process';
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const TWO_WRITERS = /assertion violated .*serves/;
 const hasSpin = spawnSync('spin', ['-V']).status === 0;
 
 /** Returns the verifier's report on a breadth-first search of all states. */
 async function verify(options: string[], optimization: string) {
-  const cwd = await mkdtemp(join(tmpdir(), 'baton-model-'));
-  onTestFinished(() => rm(cwd, { recursive: true }));
+  const cwd = directoryForTest('model');
   const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
   await copyFile('test/model/voters.pml', join(cwd, 'voters.pml'));
   await run('spin', '-a', ...options.map((option) => `-D${option}`), 'voters.pml');

@@ -1,9 +1,9 @@
 /** Runs a bundled explorer in a separate process, because a planted bug may crash or hang it. */
 import { spawn } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import type { SeedResultLine, ExplorerRequest } from './subject.js';
 import { fastestNodeBinary } from '../other-node.js';
 
@@ -24,13 +24,13 @@ export interface ExplorerProcessResult {
 }
 
 export async function runExplorerProcess(options: ExplorerProcessOptions): Promise<ExplorerProcessResult> {
-  const folder = await mkdtemp(join(tmpdir(), 'baton-mutant-'));
+  const folder = createTempDirectory('mutant');
   try {
     const file = join(folder, 'explorer.mjs');
     await writeFile(file, options.explorer);
     return await runIn(file, options);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   }
 }
 

@@ -1,12 +1,12 @@
 /** A server with six NICs that boots this host's Debian from an overlay, with one network manager and the shipped units. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmdirSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
 import { DebianMachine } from '../deb/machine.js';
 import { Namespace } from '../drivers/linux/inside.js';
+import { createTempDirectory } from '../kit/directory.js';
 
 /**
  * The host's network configuration for one primary interface. The switch of network N has the addresses 10.N.0.254 and
@@ -81,7 +81,7 @@ export class DebianServer {
   readonly lan = new Namespace('managers', 'lan');
   readonly machine: DebianMachine;
   readonly #space = new Namespace('managers', 'alpha');
-  readonly #folder = mkdtempSync(join(tmpdir(), 'baton-network-'));
+  readonly #folder = createTempDirectory('network');
 
   /**
    * `files` maps paths to their contents, and `unit` is the systemd unit to enable. The Debian package `unpack` is

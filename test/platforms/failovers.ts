@@ -11,10 +11,11 @@ import { compileProber, NetworkProbeProcess } from '../../drivers/namespaces/pro
 import { AddressOwnerObserver } from '../../drivers/namespaces/watcher.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../src/host/host-files.js';
 import { Namespace } from '../drivers/linux/inside.js';
+import { waitUntil, type WaitOptions } from '../kit/wait.js';
 
 export const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
-const CHANGE_WITHIN_MS = 90_000;
+const PATIENCE: WaitOptions = { withinMs: 90_000, everyMs: 1000 };
 /** The old node forwards packets for 1.5 seconds after a move, and a ping counts as lost after another second. */
 const AFTER_MOVE_MS = 3000;
 
@@ -60,14 +61,6 @@ packages:
 `;
 }
 
-async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + CHANGE_WITHIN_MS;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
-    await sleep(1000);
-  }
-}
-
 export class FailoverSite {
   /** The switch, which is also the router and the client. */
   readonly #lan = new Namespace('site', 'lan');
@@ -91,7 +84,7 @@ export class FailoverSite {
   async run(): Promise<Failovers> {
     await Promise.all(NODES.map((node) => this.#boot(node)));
     await this.#probe('watch', ADDRESS, 'lan');
-    await until('a node answers', () => this.#observer.currentOwner(ADDRESS) !== null);
+    await waitUntil('a node answers', () => this.#observer.currentOwner(ADDRESS) !== null, PATIENCE);
     await this.#untilHealthy('alpha');
     if (this.#observer.currentOwner(ADDRESS) !== 'alpha') await this.#move('alpha');
 
@@ -152,11 +145,15 @@ export class FailoverSite {
 
   async #untilHealthy(node: string): Promise<void> {
     let said = '';
-    await until(`${node} is healthy`, async () => {
-      const { code, stdout, stderr } = await this.#platform.baton(node, 'status', '--check');
-      said = stdout + stderr;
-      return code === 0;
-    }).catch((error: Error) => Promise.reject(new Error(`${error.message}\n${said}`)));
+    await waitUntil(
+      `${node} is healthy`,
+      async () => {
+        const { code, stdout, stderr } = await this.#platform.baton(node, 'status', '--check');
+        said = stdout + stderr;
+        return code === 0;
+      },
+      PATIENCE,
+    ).catch((error: Error) => Promise.reject(new Error(`${error.message}\n${said}`)));
   }
 
   async #move(to: string): Promise<string | null> {
@@ -167,7 +164,11 @@ export class FailoverSite {
   }
 
   async #successorOf(node: string): Promise<string | null> {
-    await until(`a node takes over from ${node}`, () => ![null, node].includes(this.#observer.currentOwner(ADDRESS)));
+    await waitUntil(
+      `a node takes over from ${node}`,
+      () => ![null, node].includes(this.#observer.currentOwner(ADDRESS)),
+      PATIENCE,
+    );
     return this.#servingNode();
   }
 

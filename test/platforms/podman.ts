@@ -1,11 +1,12 @@
 /** Builds the sample image and runs the sample Compose file in Podman, with storage in a folder of its own. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toolOutput } from '../../drivers/host-tool.js';
 import type { CommandResult } from '../../drivers/lab.js';
 import { runUnchecked } from '../../drivers/namespaces/shell.js';
 import { buildDeb, minimalDebianRoot } from '../deb/root.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { fetchDebianPackages } from '../vm/kernel.js';
 import { clusterFile, type Platform } from './failovers.js';
 
@@ -18,7 +19,7 @@ const runOrThrow = (program: string, args: string[]): Promise<string> =>
 
 export class PodmanPlatform implements Platform {
   /** Podman refuses a long path for its run directory, so TMPDIR is not used. */
-  readonly #folder = mkdtempSync('/var/tmp/baton-image-');
+  readonly #folder = createTempDirectory('image', '/var/tmp');
   readonly #group = `baton-image-${process.pid}`;
   readonly #started = new Set<string>();
   /** runc also supports a host that has both versions of control groups. */
@@ -98,7 +99,7 @@ export class PodmanPlatform implements Platform {
     spawnSync('podman', [...this.#options, 'rm', '--all', '--force', '--time=0']);
     const groups = `/sys/fs/cgroup/${this.#group} /sys/fs/cgroup/*/${this.#group}`;
     spawnSync('sh', ['-c', `find ${groups} -depth -type d -exec rmdir {} +`]);
-    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
+    removeDirectory(this.#folder);
   }
 
   /** Returns the path of a script that runs Podman with the node's network and host name. */

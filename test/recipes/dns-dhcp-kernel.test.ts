@@ -1,11 +1,12 @@
 /** Follows the two commands of docs/recipes/dns.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP. */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { isProgramInPath } from '../../drivers/program.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { parseSection } from '../deb/quick-start-text.js';
 import { assertTwoCommandsSuffice, follow } from '../deb/quick-start.js';
+import { removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { buildBatonPackage, DnsPair, whyDnsPairUnavailable } from './dns-pair.js';
 
 const reason = whyDnsPairUnavailable() ?? (isProgramInPath('dnsmasq') ? null : 'needs the package dnsmasq-base');
@@ -16,7 +17,7 @@ test.skipIf(reason !== null)(
   { timeout: 600_000 },
   async () => {
     const packageFolder = buildBatonPackage();
-    onTestFinished(() => rmSync(packageFolder, { recursive: true }));
+    onTestFinished(() => removeDirectory(packageFolder));
     const pair = new DnsPair('dnsmasq', 'baton', packageFolder);
     onTestFinished(() => pair.destroy(), 120_000);
     onTestFailed(() => console.log(pair.journals()));
@@ -45,7 +46,7 @@ test.skipIf(reason !== null)(
     await site.shutDown(alpha);
     site.resetNetwork(alpha);
     await alpha.boot();
-    await waitUpToAMinute('alpha is back', async () => (await alpha.tryAsync('baton status --check')).ok);
+    await waitUntil('alpha is back', async () => (await alpha.tryAsync('baton status --check')).ok);
     await site.cutPower(beta);
     await follow(site, instructions.at(-1)!);
     expect(serves(alpha)).toBe(true);

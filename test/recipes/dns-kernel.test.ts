@@ -5,12 +5,12 @@
  * Proves: docs/recipes/dns.md, docs/samples/dns.yaml
  */
 import { spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { CheckCommandResult } from '../../src/cli/commands/check.js';
 import { allHostFindings } from '../../src/host/host-check-result.js';
 import type { DebianMachine } from '../deb/machine.js';
+import { removeDirectory } from '../kit/directory.js';
 import { buildBatonPackage, DNS_SERVERS, DnsPair, whyDnsPairUnavailable, type DnsServer } from './dns-pair.js';
 import type { FailedQuery, QueryResults } from './dns-queries.js';
 
@@ -58,7 +58,7 @@ describe.skipIf(reason !== null)(`the DNS recipe ${reason ?? ''}`, () => {
   let packageFolder: string;
   beforeAll(() => {
     packageFolder = buildBatonPackage();
-    return () => rmSync(packageFolder, { recursive: true });
+    return () => removeDirectory(packageFolder);
   }, LONG);
 
   describe.each(Object.keys(DNS_SERVERS) as DnsServer[])('with %s', { timeout: LONG }, (server) => {

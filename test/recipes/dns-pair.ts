@@ -1,15 +1,13 @@
 /** Two fresh Debian servers that are set up by the commands and files of docs/recipes/dns.md, or with keepalived instead of baton. */
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { isProgramInPath } from '../../drivers/program.js';
 import { packageRoot } from '../../src/config/version.js';
-import { hasSystemd, waitUpToAMinute } from '../daemon/systemd.js';
+import { hasSystemd } from '../daemon/systemd.js';
 import { interfacesFile, keepalivedFile, VIRTUAL_IPS } from '../deb/load-balancers.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { parseSection } from '../deb/quick-start-text.js';
@@ -17,6 +15,8 @@ import { follow } from '../deb/quick-start.js';
 import { buildDeb, debianRoot } from '../deb/root.js';
 import { DebianTestSite } from '../deb/site.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { UPSTREAM_ZONE } from './dns-messages.js';
 import type { QueryResults } from './dns-queries.js';
 
@@ -45,11 +45,11 @@ export function whyDnsPairUnavailable(): string | null {
 
 /** Builds baton's Debian package in a new folder, which the caller removes. */
 export function buildBatonPackage(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-dns-package-'));
+  const folder = createTempDirectory('dns-package');
   try {
     buildDeb('1.0-1', folder);
   } catch (error) {
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
     throw error;
   }
   return folder;
@@ -67,7 +67,7 @@ export class DnsPair {
   /** `packageFolder` comes from `buildBatonPackage`. */
   constructor(server: DnsServer, program: 'baton' | 'keepalived', packageFolder: string) {
     const base = debianRoot('bookworm', ['ifupdown'], CACHE_PACKAGES);
-    this.site = new DebianTestSite(base, mkdtempSync(join(tmpdir(), 'baton-dns-')), packageFolder, ['eth0']);
+    this.site = new DebianTestSite(base, createTempDirectory('dns'), packageFolder, ['eth0']);
     this.site.lan.ip('address add fd77::fe/64 dev lan nodad');
     this.nodes = [this.site.alpha, this.site.beta];
     this.#server = server;
@@ -106,7 +106,7 @@ export class DnsPair {
       await node.runAsync(`printf '[Match]\\nName=eth0\\n[Network]\\nDHCP=ipv4\\n' > /etc/systemd/network/eth0.network
         ip address flush eth0 scope global; systemctl enable --now systemd-networkd
         echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/assume-yes; dpkg -i /srv/shared/baton_*.deb`);
-      await waitUpToAMinute(`${node.name} has a lease`, () => node.run('ip -4 address show eth0').includes('dynamic'));
+      await waitUntil(`${node.name} has a lease`, () => node.run('ip -4 address show eth0').includes('dynamic'));
     }
     await this.followSection(DNS_SERVERS[this.#server].section);
   }
@@ -132,9 +132,9 @@ export class DnsPair {
         ? 'baton status --check'
         : `systemctl is-active keepalived && systemctl is-active ${this.#server}`;
     for (const node of this.nodes)
-      await waitUpToAMinute(`${node.name} is ready`, async () => (await node.tryAsync(isReady)).ok || sleep(500));
+      await waitUntil(`${node.name} is ready`, async () => (await node.tryAsync(isReady)).ok || sleep(500));
     const isActive = (node: DebianMachine): boolean => node.run('ip -o address').includes(` ${VIRTUAL_IPS.ipv6}/`);
-    await waitUpToAMinute('one node has the addresses', () => isActive(alpha) !== isActive(beta));
+    await waitUntil('one node has the addresses', () => isActive(alpha) !== isActive(beta));
     return isActive(alpha) ? [alpha, beta] : [beta, alpha];
   }
 
@@ -197,6 +197,6 @@ export class DnsPair {
   async destroy(): Promise<void> {
     await Promise.all(this.#clients.filter((child) => child.kill('SIGKILL')).map((child) => once(child, 'exit')));
     await this.site.remove();
-    rmSync(this.site.folder, { recursive: true, force: true });
+    removeDirectory(this.site.folder);
   }
 }

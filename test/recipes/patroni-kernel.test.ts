@@ -4,12 +4,12 @@
  *
  * Proves: docs/recipes/patroni.md, docs/samples/patroni.yaml
  */
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { runOrThrow, type BackgroundProcess } from '../../drivers/namespaces/shell.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { repetitions } from '../repetitions.js';
 import { CLIENT, ETCD, PATIENCE, readSample, reasonToSkip, SampleLab } from './sample-lab.js';
 
@@ -148,7 +148,7 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(`${tmpdir()}/baton-patroni-`);
+    folder = createTempDirectory('patroni');
     chmodSync(folder, 0o755);
     for (const node of Object.keys(NODES)) writeFileSync(`${folder}/${node}.yml`, patroniConfig(node, folder));
     await runOrThrow('chown', ['-R', 'postgres:', folder]);
@@ -167,7 +167,7 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
   }, ROUND_MS);
   afterAll(async () => {
     await lab.destroy();
-    rmSync(folder, { recursive: true, maxRetries: 5 });
+    removeDirectory(folder);
   });
 
   it('the virtual IP stays on a primary whose Patroni answers slowly once', { timeout: ROUND_MS }, async () => {

@@ -9,8 +9,9 @@ import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { runIpBatch, runOrThrow } from '../../drivers/namespaces/shell.js';
 import { debianFiles } from '../deb/root.js';
+import { waitUntil } from '../kit/wait.js';
 import { NODES, otherNode, RoutedLab, subnetOf, VIRTUAL_IPS, type RoutedNode } from './routed-lab.js';
-import { routingClient, waitUntil, whyRoutingDaemonsUnavailable, type RoutingDaemon } from './routing-daemons.js';
+import { routingClient, PATIENCE, whyRoutingDaemonsUnavailable, type RoutingDaemon } from './routing-daemons.js';
 
 const reason = kernelLabUnavailableReason() ?? whyRoutingDaemonsUnavailable();
 
@@ -50,7 +51,7 @@ test.skipIf(reason !== null).for(RELEASES)(
           await lab.daemons.alpha.runCommand(['package', 'move', 'web', '--to', node]);
           return (await runOrThrow('ip', ['-n', lab.namespaceOf(node), 'address'])).includes(ADDRESSES_IN_SUBNET[0]!);
         },
-        90_000,
+        { withinMs: 90_000 },
       );
       await expectRoutes(node);
       await expect.poll(advertisers, { timeout: 15_000 }).toEqual([`${node}4`, `${node}6`]);
@@ -70,11 +71,11 @@ test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map(
     onTestFinished(() => lab.destroy());
     const ip = (node: RoutedNode, ...words: string[]): Promise<string> =>
       runOrThrow('ip', ['-n', lab.namespaceOf(node), ...words]);
-    const servedBy = (node: RoutedNode, withinMs?: number): Promise<void> =>
+    const servedBy = (node: RoutedNode, withinMs = 30_000): Promise<void> =>
       waitUntil(
         `${node} serves`,
         async () => (await lab.routedTo()) === node && lab.isAnswered('client') && lab.isAnswered(`to${node}`),
-        withinMs,
+        { withinMs },
       );
     const succeeds = (node: RoutedNode, ...words: string[]): Promise<void> =>
       expect.poll(() => lab.daemons[node].runCommand(words), { timeout: 30_000 }).toMatchObject({ code: 0 });
@@ -82,7 +83,7 @@ test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map(
     await lab.startRouting(daemon, daemon);
     await lab.startCluster();
     await lab.startPinging();
-    await waitUntil('a node serves', async () => (await lab.routedTo()) !== null && lab.isAnswered('client'));
+    await waitUntil('a node serves', async () => (await lab.routedTo()) !== null && lab.isAnswered('client'), PATIENCE);
     const [first, since] = [(await lab.routedTo())!, monotonicMs()];
     const second = otherNode(first);
     await succeeds(first, 'status', '--check');
@@ -97,7 +98,11 @@ test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map(
     await servedBy(first, 15_000);
     for (const address of VIRTUAL_IPS) expect(await ip(second, 'address')).toContain(address);
     lab.daemons[second].signal('SIGCONT');
-    await waitUntil('the addresses are removed', async () => !(await ip(second, 'address')).includes(VIRTUAL_IPS[0]));
+    await waitUntil(
+      'the addresses are removed',
+      async () => !(await ip(second, 'address')).includes(VIRTUAL_IPS[0]),
+      PATIENCE,
+    );
 
     // On a routed network, an address on lo is not exempt from the gate, so the standby must not answer for it.
     const onLo = (verb: string): string[] => VIRTUAL_IPS.map((address) => `address ${verb} ${address} dev lo`);
@@ -112,6 +117,7 @@ test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map(
     await waitUntil(
       'the interface is no longer down',
       async () => (await lab.daemons[first].status())?.nics[0]?.health !== 'down',
+      PATIENCE,
     );
 
     await lab.powerOff(second);

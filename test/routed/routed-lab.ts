@@ -29,11 +29,13 @@ import {
   setSysctls,
 } from '../../drivers/namespaces/shell.js';
 import { packageRoot } from '../../src/config/version.js';
+import { addNamespace } from '../kit/namespace.js';
+import { waitUntil } from '../kit/wait.js';
 import {
   establishedSessions,
   routingClient,
   startRoutingDaemon,
-  waitUntil,
+  PATIENCE,
   type RoutingDaemon,
 } from './routing-daemons.js';
 
@@ -83,10 +85,7 @@ export class RoutedLab {
     mkdirSync(this.pathOf(), { mode: 0o755 });
     const router = this.namespaceOf('router');
     const all = [router, ...HOSTS.map((host) => this.namespaceOf(host))];
-    await runIpBatch(
-      undefined,
-      all.map((name) => `netns add ${name}`),
-    );
+    for (const name of all) addNamespace(name);
     await Promise.all(all.map((name) => setSysctls(name, { 'net/ipv6/conf/default/accept_dad': 0 })));
     await setSysctls(router, {
       'net/ipv4/ip_forward': 1,
@@ -152,6 +151,7 @@ export class RoutedLab {
     await waitUntil(
       'all BGP sessions are established',
       async () => (await establishedSessions(onRouter, folder, this.#root)) === 4,
+      PATIENCE,
     );
   }
 

@@ -1,9 +1,9 @@
 /** Runs Debian's BIRD and FRR in a network namespace, with all of their files in one folder. */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { BackgroundProcess, runOrThrow } from '../../drivers/namespaces/shell.js';
 import { isProgramInPath } from '../../drivers/program.js';
+import { waitUntil, type WaitOptions } from '../kit/wait.js';
 
 export type RoutingDaemon = 'bird' | 'frr';
 
@@ -13,17 +13,7 @@ export function whyRoutingDaemonsUnavailable(): string | null {
     : 'it needs BIRD, FRR and etcd: apt-get install bird2 frr etcd-server';
 }
 
-export async function waitUntil(
-  what: string,
-  isTrue: () => boolean | Promise<boolean>,
-  withinMs = 30_000,
-): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`timed out after ${withinMs / 1000} s waiting until ${what}`);
-    await sleep(50);
-  }
-}
+export const PATIENCE: WaitOptions = { withinMs: 30_000 };
 
 /** Returns the words that run a program of this host, or that of the Debian release whose files are under `root`. */
 function programIn(root: string | undefined, path: string): string[] {
@@ -50,10 +40,14 @@ export async function startRoutingDaemon(
   writeFileSync(at('config'), config);
   const start = async (socket: string, ...command: string[]): Promise<void> => {
     const started = new BackgroundProcess('ip', ['netns', 'exec', namespace, ...command]);
-    await waitUntil(`${socket} exists`, () => {
-      if (!started.isRunning) throw new Error(`${daemon} exited: ${started.stderrTail}`);
-      return existsSync(at(socket));
-    });
+    await waitUntil(
+      `${socket} exists`,
+      () => {
+        if (!started.isRunning) throw new Error(`${daemon} exited: ${started.stderrTail}`);
+        return existsSync(at(socket));
+      },
+      PATIENCE,
+    );
   };
   if (daemon === 'bird')
     return start('bird.ctl', ...programIn(root, '/usr/sbin/bird'), '-f', '-c', at('config'), '-s', at('bird.ctl'));

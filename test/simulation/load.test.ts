@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const minimal = `
 title: t
@@ -142,8 +142,7 @@ describe('the path that an included scenario had in earlier releases', () => {
   });
 
   it("a file that exists at a bundled scenario's old path is loaded instead of the bundled scenario", () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-load-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('load');
     mkdirSync(join(folder, 'scenarios'));
     const path = join(folder, 'scenarios/cable-pulled.yaml');
     writeFileSync(path, minimal);

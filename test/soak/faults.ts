@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../drivers/simulator/random.js';
 import { pick } from '../../src/simulation/explorer/sampling.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import type { DebianMachine } from '../deb/machine.js';
+import { waitUntil } from '../kit/wait.js';
 import type { FaultClass, Service } from './judge.js';
 import type { PowerSupply } from './power.js';
 import { SERVICE_UNITS } from './setup.js';
@@ -112,7 +112,7 @@ export const SOAK_FAULTS: Record<string, Fault> = {
       const { boots } = power;
       // The shutdown may end the command before it returns.
       await machine.tryAsync('reboot');
-      await waitUpToAMinute(`${machine.name} shuts down and boots again`, () => power.boots > boots);
+      await waitUntil(`${machine.name} shuts down and boots again`, () => power.boots > boots);
     },
   },
   'power-loss': {

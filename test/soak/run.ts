@@ -1,6 +1,5 @@
 /** `npm run test:soak`: injects random faults into two Debian servers that run baton with its defaults. See docs/reference/internals/soak-test.md. */
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Random } from '../../drivers/simulator/random.js';
@@ -10,6 +9,7 @@ import { pick, shuffled } from '../../src/simulation/explorer/sampling.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { buildDeb, debianRoot } from '../deb/root.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { judgeAgreement } from './agreement.js';
 import { SOAK_FAULTS } from './faults.js';
 import { judgeSoakRun, seconds } from './judge.js';
@@ -80,7 +80,7 @@ async function soak(lab: SoakLab, options: SoakOptions): Promise<boolean> {
   log(`Finished.\n\n${formatDowntime(failedRequests, statements)}\n\n${formatSoakReport(history, verdict)}`);
   const hasPassed = verdict.violations.length === 0;
   if (!hasPassed || options.logs) {
-    const out = options.logs ?? mkdtempSync(join(tmpdir(), 'baton-soak-logs-'));
+    const out = options.logs ?? createTempDirectory('soak-logs');
     mkdirSync(out, { recursive: true });
     writeFileSync(join(out, 'run.log'), `${printed.join('\n')}\n`);
     writeFileSync(join(out, 'history.json'), JSON.stringify({ ...history, ...statements }));
@@ -95,11 +95,11 @@ async function main(): Promise<void> {
   if (!asRoot || !hasSystemd)
     throw new PackagingError('this test needs root with the right to create namespaces, systemd, and cgroup2');
   requireTools({ mmdebstrap: 'mmdebstrap', losetup: 'mount', perl: 'perl-base', ip: 'iproute2' });
-  const folder = mkdtempSync(join(tmpdir(), 'baton-soak-'));
+  const folder = createTempDirectory('soak');
   let lab: SoakLab | undefined;
   let cleaning: Promise<void> | undefined;
   const cleanUp = (): Promise<void> =>
-    (cleaning ??= Promise.resolve(lab?.remove()).then(() => rmSync(folder, { recursive: true, force: true })));
+    (cleaning ??= Promise.resolve(lab?.remove()).then(() => removeDirectory(folder)));
   const abort = (): void => void cleanUp().finally(() => process.exit(1));
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, abort);
   // The simulated power supplies run from timers, whose errors no caller can catch.

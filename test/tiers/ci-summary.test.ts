@@ -1,9 +1,9 @@
 /** Evaluates the report of a real vitest run, so that a change of its format cannot hide a skip. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { directoryForTest } from '../kit/scoped-directory.js';
 import { readTestResults } from './test-results.js';
 
 const FILES = {
@@ -18,8 +18,7 @@ const FILES = {
 };
 
 test('CI fails for an unlisted skip and a failed step, and leaves tagged tests to the release tier', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'baton-summary-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = directoryForTest('summary');
   mkdirSync(join(directory, 'test'));
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
   const node = (...args: string[]) => spawnSync(process.execPath, args, { encoding: 'utf8' });

@@ -1,12 +1,11 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { directoryForTest } from '../kit/scoped-directory.js';
 import { StepRunner, type Step } from './step.js';
 
 let directory: string;
-beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'baton-steps-'))));
-afterEach(() => rmSync(directory, { recursive: true }));
+beforeEach(() => void (directory = directoryForTest('steps')));
 
 const step = (name: string, script: string): Step => ({
   name,

@@ -1,8 +1,7 @@
 /** Tests the uptime report with hand-written log entries, and the file that stores those entries. */
-import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { noColors } from '../../src/render/text/colors.js';
 import type { DaemonStatus, JournalLine } from '../../src/client/document.js';
 import { DAY_MS } from '../../src/config/values/duration.js';
@@ -11,6 +10,7 @@ import { renderReportPage } from '../../src/uptime/page.js';
 import { computeReport } from '../../src/uptime/compute-report.js';
 import { formatReport } from '../../src/uptime/text.js';
 import { isUptimeLogCurrent, readUptimeLog, type UptimeLogEntry } from '../../src/uptime/uptime-file.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const T = Date.parse('2026-06-01T00:00Z');
 
@@ -95,8 +95,7 @@ test('text from log entries is escaped in both the terminal output and the HTML 
 });
 
 test('the uptime log survives restarts and rotation, excludes program output, and skips damaged lines', async () => {
-  const stateDir = mkdtempSync(join(tmpdir(), 'baton-uptime-'));
-  onTestFinished(() => rmSync(stateDir, { recursive: true }));
+  const stateDir = directoryForTest('uptime');
   const path = join(stateDir, 'uptime.jsonl');
   const run = async (cause: string) => {
     const journal = new Journal(stateDir, 'alpha', () => undefined);

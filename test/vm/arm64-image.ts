@@ -15,7 +15,13 @@ const MODULES = [
 ];
 const HOME = 'usr/lib/baton/unpacked';
 /** The test runs inside the package's directory, so that it imports the package's own modules. */
-const TEST_FILES = ['vm/guest/arm64.js', 'platforms/failovers.js', 'drivers/linux/inside.js'];
+const TEST_FILES = [
+  'kit/namespace.js',
+  'kit/wait.js',
+  'vm/guest/arm64.js',
+  'platforms/failovers.js',
+  'drivers/linux/inside.js',
+];
 const UNUSED = ['doc', 'man', 'locale', 'info', 'include'];
 
 /** Writes the initramfs archive. The package is unpacked, and the guest has to run its scripts in /DEBIAN. */

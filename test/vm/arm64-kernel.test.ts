@@ -1,9 +1,8 @@
 /** Installs the arm64 package in a guest with Debian 13's kernel for 16 KB pages, as a Raspberry Pi 5 has them. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { buildArm64Deb } from '../deb/root.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 import { EXPECTED_FAILOVERS } from '../platforms/failovers.js';
 import { buildArm64Image } from './arm64-image.js';
 import type { Arm64Observations } from './guest/arm64.js';
@@ -14,8 +13,7 @@ test(
   'S1: on arm64, the address survives a move, a hung daemon and a power loss, and two nodes never answer at once',
   { timeout: 3_600_000 },
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-arm64-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = directoryForTest('arm64');
     const kernel = fetchArm64Kernel();
     const image = join(folder, 'image.cpio');
     buildArm64Image(image, kernel, buildArm64Deb('1.0-1', folder), folder);

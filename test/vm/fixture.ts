@@ -1,7 +1,6 @@
 /** Gives a test its virtual machines, and removes them and their files afterward. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import type { VmFixture } from './case.js';
 import { buildGuestImage, type ImageExtension } from './image.js';
 import { fetchGuestKernel, type KernelVersion } from './kernel.js';
@@ -13,7 +12,7 @@ export async function withVmFixture<T>(
   extendImage?: ImageExtension,
 ): Promise<T> {
   const kernel = fetchGuestKernel(version);
-  const folder = mkdtempSync(join(tmpdir(), 'baton-vm-'));
+  const folder = createTempDirectory('vm');
   const image = join(folder, 'image.cpio');
   const machines: VirtualMachine[] = [];
   try {
@@ -29,7 +28,7 @@ export async function withVmFixture<T>(
     });
   } finally {
     for (const machine of machines) await machine.end();
-    if (process.env['BATON_VM_KEEP'] === undefined) rmSync(folder, { recursive: true, force: true });
+    if (process.env['BATON_VM_KEEP'] === undefined) removeDirectory(folder);
     else console.log(`kept: ${folder}`);
   }
 }

@@ -8,11 +8,13 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
+import type { CommandResult } from '../../drivers/lab.js';
 import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { duration } from '../../drivers/scenario/scenario.js';
 import { leaseMs } from '../../src/core/membership/leases/lease-duration.js';
+import { poll } from '../kit/wait.js';
 import { assertThat, type VmCase, type VmFixture } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
 import type { VirtualMachine } from './machine.js';
@@ -77,12 +79,8 @@ class Cluster {
   }
 
   async untilHeldBy(who: string, holds: (mac: string) => boolean): Promise<void> {
-    const until = monotonicMs() + HOLDER_WITHIN_MS;
-    while (!holds(this.segment.lastAnsweringMac(ADDRESS) ?? '')) {
-      if (monotonicMs() > until)
-        throw new Error(`${who} does not answer for ${ADDRESS}; beta says:\n${this.beta.log().slice(-3000)}`);
-      await sleep(50);
-    }
+    if (await poll(() => holds(this.segment.lastAnsweringMac(ADDRESS) ?? ''), { withinMs: HOLDER_WITHIN_MS })) return;
+    throw new Error(`${who} does not answer for ${ADDRESS}; beta says:\n${this.beta.log().slice(-3000)}`);
   }
 
   async stop(): Promise<void> {
@@ -150,16 +148,12 @@ async function run(fixture: VmFixture): Promise<void> {
 
 /** Retries the move to alpha, because the resumed node must rejoin the cluster before a package can move there. */
 async function untilMoved(beta: DaemonProcess, alpha: VirtualMachine): Promise<string> {
-  const until = monotonicMs() + HOLDER_WITHIN_MS;
-  for (;;) {
-    const { code, stdout, stderr } = await beta.runCommand(['package', 'move', 'web', '--to', 'alpha']);
-    if (code === 0) return stdout.trim();
-    if (monotonicMs() > until) {
-      const { text } = await alpha.run('cat /proc/loadavg; tail -n 30 /tmp/batond.log');
-      throw new Error(`web cannot be moved to alpha: ${stderr}\nThe load and the log of alpha:\n${text}`);
-    }
-    await sleep(5000);
-  }
+  const move = () => beta.runCommand(['package', 'move', 'web', '--to', 'alpha']);
+  let last!: CommandResult;
+  if (await poll(async () => (last = await move()).code === 0, { withinMs: HOLDER_WITHIN_MS, everyMs: 5000 }))
+    return last.stdout.trim();
+  const { text } = await alpha.run('cat /proc/loadavg; tail -n 30 /tmp/batond.log');
+  throw new Error(`web cannot be moved to alpha: ${last.stderr}\nThe load and the log of alpha:\n${text}`);
 }
 
 export const FREEZE_CASE: VmCase = {

@@ -2,8 +2,8 @@
  * Runs batond in the guest and follows it through its log, which contains its events, because a `baton` command takes
  * ten seconds there.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
+import { poll } from '../kit/wait.js';
 import type { VirtualMachine } from './machine.js';
 
 const READY_WITHIN_MS = 400_000;
@@ -59,18 +59,16 @@ export class GuestDaemon {
 
   /** Resolves to the first matching log line after `since`. On timeout, it rejects with the end of the log. */
   async until(matches: (line: LogLine) => boolean, what: string, withinMs: number, since = 0): Promise<LogLine> {
-    const until = performance.now() + withinMs;
-    for (let linesRead = since; ;) {
+    let linesRead = since;
+    const findInNewLines = async (): Promise<LogLine | undefined> => {
       const lines = linesOf(await this.#machine.runOrThrow(`tail -n +${linesRead + 1} ${LOG}`));
       linesRead += lines.length;
-      const found = lines.flatMap(parsed).find(matches);
-      if (found) return found;
-      if (performance.now() > until) {
-        const tail = await this.#machine.run(`tail -n 30 ${LOG}`);
-        throw new Error(`the guest's batond: not ${what} within ${withinMs / 1000} s\n${tail.text}`);
-      }
-      await sleep(POLL_INTERVAL_MS);
-    }
+      return lines.flatMap(parsed).find(matches);
+    };
+    const found = await poll(findInNewLines, { withinMs, everyMs: POLL_INTERVAL_MS });
+    if (found) return found;
+    const tail = await this.#machine.run(`tail -n 30 ${LOG}`);
+    throw new Error(`the guest's batond: not ${what} within ${withinMs / 1000} s\n${tail.text}`);
   }
 }
 

@@ -4,9 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 /** The Debian suite that ships each version of Linux. */
 const SUITES = { '5.10': 'bullseye', '6.1': 'bookworm', '6.12': 'trixie' } as const;
@@ -50,7 +51,7 @@ export function cached(name: string, fill: (root: string, scratch: string) => vo
   const folder = join(cache, name);
   if (existsSync(folder)) return folder;
   mkdirSync(cache, { recursive: true });
-  const scratch = mkdtempSync(join(cache, 'unfinished-'));
+  const scratch = createTempDirectory('unfinished', cache);
   try {
     const root = join(scratch, 'root');
     fill(root, scratch);
@@ -58,7 +59,7 @@ export function cached(name: string, fill: (root: string, scratch: string) => vo
     if (!existsSync(folder)) renameSync(root, folder);
     return folder;
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    removeDirectory(scratch);
   }
 }
 

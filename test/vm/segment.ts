@@ -9,7 +9,8 @@
 import type { AddressOwnerProbeReport } from '../../drivers/namespaces/prober.js';
 import { NetworkProbeProcess, compileProber, monotonicMs } from '../../drivers/namespaces/prober.js';
 import { removeNamespace } from '../../drivers/namespaces/names.js';
-import { runIpBatch, runOrThrow } from '../../drivers/namespaces/shell.js';
+import { runIpBatch } from '../../drivers/namespaces/shell.js';
+import { addNamespace } from '../kit/namespace.js';
 
 export interface ProbeAnswer {
   address: string;
@@ -32,7 +33,7 @@ export class VmNetwork {
   static async build(name: string, cards: readonly string[]): Promise<VmNetwork> {
     if (process.getuid?.() !== 0) throw new Error('This case needs root, to create a namespace with tap devices.');
     const segment = new VmNetwork(`btvm${process.pid}-${name}`);
-    await runOrThrow('ip', ['netns', 'add', segment.namespace]);
+    addNamespace(segment.namespace);
     await runIpBatch(segment.namespace, [
       'link set lo up',
       ...[...new Set(cards)].flatMap((bridge) => [
@@ -58,7 +59,7 @@ export class VmNetwork {
   async addNode(node: string, bridges: readonly string[]): Promise<string> {
     const namespace = `${this.namespace}-${node}`;
     this.#nodes.push(namespace);
-    await runOrThrow('ip', ['netns', 'add', namespace]);
+    addNamespace(namespace);
     await runIpBatch(namespace, ['link set lo up']);
     for (const [i, bridge] of bridges.entries()) {
       const port = `${node}${i}`;

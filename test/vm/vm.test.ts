@@ -1,10 +1,10 @@
 /** Tests the parts of the VM harness that need no virtual machine. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { encodeCpioEntry, writeCpioArchive } from './archive.js';
 import { VM_CASE_NAMES } from './cases.js';
 import { GATE_SELECTIONS } from './gate-case.js';
@@ -20,7 +20,7 @@ describe('cpio archive', () => {
   });
 
   it('the cpio archive contains the parent folders of each entry, before their contents', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-archive-'));
+    const folder = createTempDirectory('archive');
     try {
       writeFileSync(join(folder, 'here'), 'content');
       const target = join(folder, 'image');
@@ -34,7 +34,7 @@ describe('cpio archive', () => {
       const names = [...readFileSync(target, 'latin1').matchAll(/070701[0-9A-F]{104}([^\0]+)\0/g)].map((m) => m[1]);
       expect(names).toEqual(['a', 'a/b', 'a/b/file', 'a/link', 'TRAILER!!!']);
     } finally {
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     }
   });
 });

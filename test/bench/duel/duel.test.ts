@@ -1,7 +1,7 @@
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { UsageError } from '../bench.js';
 import { duelCases } from './cases.js';
 import type { Round } from './client.js';
@@ -58,8 +58,7 @@ test.each([
 });
 
 test('a later run finds the newest stored play, and refuses another format', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-duel-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('duel');
   const path = join(folder, 'results');
   for (const serves of [false, true]) new DuelResults(path).add(playOf('baton', [serves]));
   expect(new DuelResults(path).find('power-alpha', 'baton')).toEqual(playOf('baton', [true]));

@@ -1,9 +1,10 @@
 /** Runs one case of the `link-quality` benchmark once, with baton or with keepalived. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
+import { waitUntil } from '../../kit/wait.js';
 import { withKeepalived } from '../keepalived.js';
 import { VIRTUAL_IP } from '../outage-site.js';
-import { waitForLabCondition } from '../outage.js';
+import { closelyFor } from '../outage.js';
 import { timelineSince } from '../takeover.js';
 import type { QualityCase } from './cases.js';
 import { QualitySite } from './site.js';
@@ -46,14 +47,18 @@ async function servesOn(site: QualitySite, node: string, nic = 'eth0'): Promise<
 async function startBaton(site: QualitySite): Promise<void> {
   const { lab, nodes } = site;
   await Promise.all(nodes.map((node) => lab.startDaemon(node)));
-  await waitForLabCondition('a healthy cluster', lab, HEALTHY_WITHIN_MS, async () => {
-    await sleep(500);
-    if (nodes.slice(1).includes(lab.currentOwner(VIRTUAL_IP) ?? ''))
-      await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
-    const statuses = await Promise.all(nodes.map((node) => lab.status(node)));
-    const areUp = statuses.every((status) => status?.nics.every(({ health }) => health === 'up'));
-    return areUp && lab.currentOwner(VIRTUAL_IP) === 'alpha';
-  });
+  await waitUntil(
+    'a healthy cluster',
+    async () => {
+      await sleep(500);
+      if (nodes.slice(1).includes(lab.currentOwner(VIRTUAL_IP) ?? ''))
+        await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
+      const statuses = await Promise.all(nodes.map((node) => lab.status(node)));
+      const areUp = statuses.every((status) => status?.nics.every(({ health }) => health === 'up'));
+      return areUp && lab.currentOwner(VIRTUAL_IP) === 'alpha';
+    },
+    closelyFor(HEALTHY_WITHIN_MS),
+  );
 }
 
 /** Returns the faults that any node with a quality alarm reports. */
@@ -89,15 +94,19 @@ async function observeKeepalived(site: QualitySite, figures: RunFigures): Promis
 
 async function waitUntilStreamFlows(site: QualitySite): Promise<void> {
   const before = site.receivedBytes;
-  await waitForLabCondition('a transfer', site.lab, RESUMES_WITHIN_MS, () => site.receivedBytes > before);
+  await waitUntil('a transfer', () => site.receivedBytes > before, closelyFor(RESUMES_WITHIN_MS));
 }
 
 async function measureFault(site: QualitySite, program: Program, row: QualityCase, figures: RunFigures): Promise<void> {
   const { lab } = site;
-  await waitForLabCondition('the start on alpha', lab, HEALTHY_WITHIN_MS, async () => {
-    await sleep(LOOK_EVERY_MS);
-    return servesOn(site, 'alpha');
-  });
+  await waitUntil(
+    'the start on alpha',
+    async () => {
+      await sleep(LOOK_EVERY_MS);
+      return servesOn(site, 'alpha');
+    },
+    closelyFor(HEALTHY_WITHIN_MS),
+  );
   site.connect();
   await sleep(WARM_UP_MS + Math.random() * THROUGHPUT_OVER_MS);
   figures.before = await site.measureThroughput(THROUGHPUT_OVER_MS);

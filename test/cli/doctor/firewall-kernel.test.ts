@@ -1,12 +1,12 @@
 /** Tests a firewall ruleset that is saved while the gate is installed, using this host's nft. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { diagnoseSavedGateTables } from '../../../src/cli/doctor/firewall.js';
 import { definesGateTables, stripGateTables } from '../../../src/cli/doctor/gate-tables.js';
 import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const GATE_ONLY = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
 const HOST_FACTS = new URL('../../../src/cli/doctor/host-facts.ts', import.meta.url);
@@ -34,7 +34,7 @@ describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
 
   beforeAll(async () => {
     ns = new Namespace('savedgate', 'a');
-    folder = mkdtempSync(join(tmpdir(), 'baton-saved-gate-'));
+    folder = createTempDirectory('saved-gate');
     file = join(folder, 'nftables.conf');
     writeFileSync(join(folder, 'cluster.yaml'), CLUSTER);
     writeFileSync(file, OWN);
@@ -43,7 +43,7 @@ describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
   }, TIMEOUT_MS);
   afterAll(() => {
     ns.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   it("removing the gate's tables from a saved ruleset leaves only the user's rules", () => {

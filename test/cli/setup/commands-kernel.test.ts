@@ -3,17 +3,17 @@
  * on both.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const BOTH_NETS = ['--interface', 'eth0', '--interface', 'hb0'];
 
 describe.skipIf(!asRoot)('creating the first configuration file (needs root)', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-first-'));
+  const folder = createTempDirectory('first');
   const spaces: Record<string, Namespace> = {};
   const fileOf = (node: string, name = 'cluster.yaml') => join(folder, node, name);
   const textOf = (node: string, name?: string) => readFileSync(fileOf(node, name), 'utf8');
@@ -49,7 +49,7 @@ describe.skipIf(!asRoot)('creating the first configuration file (needs root)', (
   });
   afterAll(() => {
     for (const space of Object.values(spaces)) space.remove();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   /** Runs the baton command that an output suggests. */

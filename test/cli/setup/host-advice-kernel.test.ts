@@ -1,11 +1,11 @@
 /** Tests that advice fits the host: one on which keepalived runs, and one that is only a tie-breaker. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { writeNewKeyFile } from '../../../src/config/key.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const CONFIG = `cluster: shop
 key: /etc/baton/cluster.key
@@ -18,8 +18,7 @@ quorum: none
 `;
 
 describe.skipIf(!asRoot)('advice that depends on the host (needs root)', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-advice-'));
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForSuite('advice');
   writeFileSync(join(folder, 'cluster.yaml'), CONFIG, { mode: 0o600 });
   writeNewKeyFile(join(folder, 'cluster.key'));
   writeFileSync(join(folder, 'ssh'), '#!/bin/sh\nexec sh -c "$2"\n', { mode: 0o755 });

@@ -2,8 +2,8 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { waitUntil } from '../../kit/wait.js';
 import { HOSTS, Servers, VIP, type Host } from './servers.js';
 
 describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 200_000 }, () => {
@@ -36,7 +36,7 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
   test('baton init leaves nothing if it is interrupted after it has started batond', async () => {
     const interrupt = 'until [ -S $OWN/run/*.sock ]; do sleep 0.05; done; kill -TERM $!; wait $!';
     await servers.fail('alpha', `baton init ${VIP} & ${interrupt}`, /interrupted\n.*Nothing was changed/);
-    await waitUpToAMinute('the processes end', () => servers.pidsOf('alpha').length === 0);
+    await waitUntil('the processes end', () => servers.pidsOf('alpha').length === 0);
     expect([servers.tracesOn('alpha'), servers.holders()]).toEqual([[], []]);
   });
 
@@ -108,7 +108,7 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     expect([lost, servers.textOf('beta')]).toEqual([0, servers.textOf('alpha')]);
     await servers.fail('alpha', 'baton init 10.77.0.101', `other virtual IPs (${VIP})`);
     await servers.succeed('alpha', 'touch $OWN/broken');
-    await waitUpToAMinute('beta serves', () => servers.holders().join() === 'beta');
+    await waitUntil('beta serves', () => servers.holders().join() === 'beta');
     await servers.succeed('alpha', 'rm $OWN/broken');
   });
 

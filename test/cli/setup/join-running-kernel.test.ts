@@ -6,7 +6,7 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/name
 import { BackgroundProcess, runIpBatch, runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { plainNetwork } from '../../bench/network.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
+import { waitUntil } from '../../kit/wait.js';
 
 const ADDRESS = '10.77.0.100';
 const PAIR = ['alpha', 'beta'];
@@ -25,7 +25,7 @@ async function startPair(): Promise<{ lab: NamespacesLab; ssh: string }> {
   await lab.build({ ...three, cluster: pair.cluster });
   await runIpBatch(lab.namespaceOf('gamma'), ['address replace 10.77.0.3/24 dev eth0']);
   await Promise.all(PAIR.map((node) => lab.startDaemon(node)));
-  await waitUpToAMinute('alpha serves', () => lab.currentOwner(ADDRESS) === 'alpha');
+  await waitUntil('alpha serves', () => lab.currentOwner(ADDRESS) === 'alpha');
   const [alpha, gamma] = ['alpha', 'gamma'].map((node) => resolve(lab.pathOf(node, '.')));
   const ssh = `#!/bin/sh
 export PATH=${alpha}:$PATH BATON_RUN_DIR=${alpha}/run BATON_STATE_DIR=${alpha}/state SSH_CONNECTION='10.77.0.3 1 10.77.0.1 22'
@@ -40,10 +40,10 @@ sed -u 's|${gamma}|${alpha}|g' | ip netns exec ${lab.namespaceOf('alpha')} sh -c
 async function expectLosslessJoin(lab: NamespacesLab, third: string, join: () => Promise<void>): Promise<void> {
   const settledProbes = async (): Promise<{ lost?: number; answered: number }> => {
     const { sent } = lab.probes()[0]!;
-    await waitUpToAMinute('the probes are counted', () => lab.probes()[0]!.sent > sent + PROBES_IN_FLIGHT);
+    await waitUntil('the probes are counted', () => lab.probes()[0]!.sent > sent + PROBES_IN_FLIGHT);
     return lab.probes()[0]!;
   };
-  await waitUpToAMinute('the client is answered', () => (lab.probes()[0]?.answered ?? 0) > 0);
+  await waitUntil('the client is answered', () => (lab.probes()[0]?.answered ?? 0) > 0);
   const before = await settledProbes();
   await join();
   const after = await settledProbes();
@@ -51,7 +51,7 @@ async function expectLosslessJoin(lab: NamespacesLab, third: string, join: () =>
   expect(after.lost! - before.lost!).toBe(0);
   expect((await lab.status('beta'))!.membership!.voters).toEqual([...PAIR, third]);
   await lab.injectFault(parseFault('kill alpha'));
-  await waitUpToAMinute('beta serves', () => lab.currentOwner(ADDRESS) === 'beta');
+  await waitUntil('beta serves', () => lab.currentOwner(ADDRESS) === 'beta');
   expect(lab.overlaps()).toEqual([]);
 }
 
@@ -64,7 +64,7 @@ async function joinAsTieBreaker(lab: NamespacesLab, ssh: string): Promise<void> 
   const inGamma = ['netns', 'exec', lab.namespaceOf('gamma')];
   const server = new BackgroundProcess('ip', [...inGamma, process.execPath, BATON, ...serve]);
   onTestFinished(() => void (server.isRunning && process.kill(server.pid!, 'SIGKILL')));
-  await waitUpToAMinute('the tie-breaker listens', async () =>
+  await waitUntil('the tie-breaker listens', async () =>
     (await runUnchecked('ip', [...inGamma, 'ss', '-ltn'])).stdout.includes(':7788'),
   );
   const words = ['join', 'alpha', '--tie-breaker', '--ssh', ssh, '--credentials', credentials];

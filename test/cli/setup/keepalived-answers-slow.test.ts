@@ -1,15 +1,14 @@
 /** Checks the answers that the simulator gives about the result of an import. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { formatAnswer, simulateImport } from '../../../src/cli/setup/keepalived/answers.js';
 import { thisHost } from '../../../src/cli/setup/keepalived/host.js';
 import { importKeepalived } from '../../../src/cli/setup/keepalived/import.js';
 import { parseCluster } from '../../../src/config/parse.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-answers-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('answers');
 
 const NODES = ['alpha', 'beta', 'gamma'];
 

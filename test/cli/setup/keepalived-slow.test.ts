@@ -4,23 +4,21 @@ import {
   chownSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseCluster } from '../../../src/config/parse.js';
 import { thisHost } from '../../../src/cli/setup/keepalived/host.js';
 import { importKeepalived } from '../../../src/cli/setup/keepalived/import.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-import-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('import');
 
 const BASE = `# ours
 cluster: shop

@@ -1,18 +1,18 @@
 /** Three servers without systemd on one LAN, each with its own host name and files. The LAN's namespace is the client. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'vitest';
 import { Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 export const VIP = '10.77.0.100';
 export const HOSTS = ['alpha', 'beta', 'gamma'] as const;
 export type Host = (typeof HOSTS)[number];
 
 export class Servers {
-  readonly folder = mkdtempSync(join(tmpdir(), 'baton-servers-'));
+  readonly folder = createTempDirectory('servers');
   readonly lan: Namespace;
   readonly spaces = {} as Record<Host, Namespace>;
 
@@ -107,6 +107,6 @@ exec ip netns exec ${lan.name.replace(/lan$/, '')}$1 unshare --uts sh -c 'hostna
   remove(): void {
     for (const host of HOSTS) this.killAll(host);
     for (const space of [this.lan, ...Object.values(this.spaces)]) space.remove();
-    rmSync(this.folder, { recursive: true, maxRetries: 5 });
+    removeDirectory(this.folder);
   }
 }

@@ -1,17 +1,16 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { createRedactor } from '../../../src/cli/support/redact.js';
 import { scanConfigForSecrets } from '../../../src/cli/support/file-secrets.js';
 import { captureCommandOutput, readRotatedLogTail } from '../../../src/cli/support/archive-entry.js';
 import { writeTar } from '../../../src/cli/support/tar.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 import { readArchiveFiles } from './unpacked.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-support-'));
+const folder = directoryForSuite('support');
 const { signal } = new AbortController();
-afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('secret redaction', () => {
   test.each([

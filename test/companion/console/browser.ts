@@ -1,9 +1,9 @@
 /** The path of Debian's chromium. This file also holds the checks that apply to every page. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 export const CHROMIUM_PATH = (process.env['PATH'] ?? '')
   .split(delimiter)
@@ -21,7 +21,7 @@ export const SCREENSHOT_FOLDER = process.env['BATON_PICTURES'];
 
 /** Launches the browser. If `namespace` is given, it runs in that network namespace, like a client of the lab. */
 export async function launchBrowser(namespace?: string): Promise<Browser> {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-browser-'));
+  const folder = createTempDirectory('browser');
   const wrapper = join(folder, 'chromium');
   writeFileSync(wrapper, `#!/bin/sh\nexec ip netns exec ${namespace} ${CHROMIUM_PATH} "$@"\n`, { mode: 0o700 });
   const browser = await chromium.launch({
@@ -29,7 +29,7 @@ export async function launchBrowser(namespace?: string): Promise<Browser> {
     args: ['--no-sandbox', '--disable-crash-reporter', '--disable-breakpad', '--no-proxy-server', '--disable-gpu'],
     env: { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder },
   });
-  return browser.on('disconnected', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  return browser.on('disconnected', () => removeDirectory(folder));
 }
 
 /**

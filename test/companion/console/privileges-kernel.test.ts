@@ -1,7 +1,6 @@
 /** Tests the privileges of the process that serves HTTP, under the shipped unit and without systemd. */
 import { execFileSync, spawnSync, type StdioOptions } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
@@ -9,6 +8,8 @@ import { deriveConsoleToken } from '../../../src/companion/console/token.js';
 import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
 import { hasSystemd, IsolatedSystemd } from '../../daemon/systemd.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { consoleScenario } from './network.js';
 import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
 
@@ -59,8 +60,7 @@ describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, 
   });
 
   test('it starts from a directory that only root can enter', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-http-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('http');
     copyFileSync('/bin/cat', join(folder, 'cat'));
     chmodSync(join(folder, 'cat'), 0o755);
     expectUnprivileged(confine(['env'], 7780, join(folder, 'cat')).status);
@@ -80,7 +80,7 @@ describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, 
   test.skipIf(!hasSystemd)(
     "under batond.service it serves TLS from files that only root can read, and has the unit's address filter",
     async () => {
-      const folder = mkdtempSync('/var/lib/baton-http-');
+      const folder = createTempDirectory('http', '/var/lib');
       const at = (name: string): string => join(folder, name);
       for (const name of ['state', 'checkout']) mkdirSync(at(name), { mode: 0o700 });
       writeNewKeyFile(at('key'));
@@ -105,7 +105,7 @@ printf '[Service]\\nIPAddressDeny=any\\nIPAddressAllow=127.0.0.1 10.77.0.0/24\\n
       });
       onTestFinished(async () => {
         await machine.end();
-        rmSync(folder, { recursive: true });
+        removeDirectory(folder);
       });
       await machine.booted();
       const listener = (): string => pidIn(machine.run('ss', '-Hltnp', 'src', '127.0.0.1:7780'));

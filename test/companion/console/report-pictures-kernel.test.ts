@@ -1,11 +1,10 @@
 /** Makes the manual's screenshots of HTML reports, which share their topology and colors with the web console. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { batonExecutablePath } from '../../../src/config/version.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { CHROMIUM_PATH, launchBrowser, SCREENSHOT_FOLDER } from './browser.js';
 
 const WIDTH_PX = 1280;
@@ -18,8 +17,7 @@ test.skipIf(CHROMIUM_PATH === undefined || SCREENSHOT_FOLDER === undefined).for(
   '%s.png shows the first two sections of its report (needs chromium and BATON_PICTURES)',
   { timeout: 300_000 },
   async ([name, command, colorScheme], { onTestFinished }) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-report-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('report');
     const report = join(folder, 'report.html');
     // The exit code is not checked, because an audit that finds a single point of failure exits with 1.
     spawnSync(process.execPath, [batonExecutablePath(), ...command.split(' '), '--html', report]);

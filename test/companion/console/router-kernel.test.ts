@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -20,6 +20,7 @@ import type {
   TimelineResponse,
   PageRegionId,
 } from '../../../src/companion/console/protocol.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { GATEWAY, consoleScenario, numberedPackageConfig } from './network.js';
 import { freePort, startSimulatedCluster, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
 
@@ -265,8 +266,7 @@ describe('the console port', () => {
   });
 
   test('the console serves TLS with a cert and key, and raises an alarm if they are invalid', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('tls');
     const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
     const request =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1';

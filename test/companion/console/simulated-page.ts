@@ -3,9 +3,7 @@
  * a simulated node.
  */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Control } from '../../../src/client/control.js';
@@ -27,6 +25,7 @@ import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js'
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 export async function startSimulatedCluster(
   scenario: Scenario,
@@ -108,7 +107,7 @@ export async function startSimulatedConsole(
   file = '',
   port?: number,
 ) {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-page-'));
+  const folder = createTempDirectory('page');
   const key = join(folder, 'cluster.key');
   writeNewKeyFile(key);
   const { now } = (await lab.status(node))!;
@@ -215,7 +214,7 @@ export async function startSimulatedConsole(
       await ended;
       control.close();
       await server.close();
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     },
   };
 }

@@ -5,7 +5,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { batonExecutablePath } from '../../../drivers/namespaces/daemon-process.js';
@@ -15,7 +14,9 @@ import { runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { Control } from '../../../src/client/control.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { plainNetwork } from '../../bench/network.js';
-import { hasSystemd, processName, IsolatedSystemd, waitUpToAMinute } from '../../daemon/systemd.js';
+import { hasSystemd, processName, IsolatedSystemd } from '../../daemon/systemd.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { waitUntil } from '../../kit/wait.js';
 import { privateTmpScript } from './shelter.js';
 
 const NEEDED = { '/usr/bin/rsync': 'rsync', '/usr/sbin/sshd': 'openssh-server', '/usr/bin/ssh': 'openssh-client' };
@@ -59,16 +60,16 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
       return found;
     })) ?? [];
   const noted = (node: string, pattern: RegExp) =>
-    waitUpToAMinute(`${node} notes ${pattern}`, async () => pattern.test((await notes(node)).at(-1) ?? ''));
+    waitUntil(`${node} notes ${pattern}`, async () => pattern.test((await notes(node)).at(-1) ?? ''));
   const statusOf = async (node: string) => (await ask(node, (control) => control.status()))?.status;
   const hasAlarm = async (node: string) => (await statusOf(node))?.alarms.some(({ what }) => what === 'copy');
   const runsOn = (node: string) =>
-    waitUpToAMinute(`web runs on ${node}`, async () => {
+    waitUntil(`web runs on ${node}`, async () => {
       const web = (await statusOf(node))?.packages[0];
       return web?.state === 'running' && web.node === node;
     });
   async function move(to: string): Promise<void> {
-    await waitUpToAMinute(`${to} may have web`, async () => {
+    await waitUntil(`${to} may have web`, async () => {
       await ask('beta', (control) => control.ask({ ask: 'package-move', package: 'web', to }));
       return (await statusOf('beta'))?.packages[0]?.node === to;
     });
@@ -104,7 +105,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
   }
 
   beforeAll(async () => {
-    folder = fs.mkdtempSync(join(tmpdir(), 'baton-copies-'));
+    folder = createTempDirectory('copies');
     for (const path of [site(), at('state'), at('beta')]) fs.mkdirSync(path);
     for (const name of ['index', 'old', 'own/secret', 'access.log', ODD]) write('alpha', name, 'one');
     for (const name of ['own/secret', 'own']) {
@@ -122,7 +123,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     await systemd?.end();
     for (const node of ['alpha', 'beta']) signalAll(await namespacePids(lab.namespaceOf(node)), 'SIGKILL');
     await lab.destroy();
-    fs.rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   test(`the active node copies files to the standby automatically, including other users' files${hasSystemd ? ', under docs/batond.service' : ''}`, async () => {
@@ -165,7 +166,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     write('alpha', 'index', 'two');
     write('alpha', 'large', randomBytes(20_000_000));
     const copy = baton('alpha', 'copy run web');
-    await waitUpToAMinute('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
+    await waitUntil('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
     expect([isLocked('alpha'), isLocked('beta')]).toEqual([true, true]);
     const cut = parseFault('cut alpha.eth0');
     await lab.injectFault(cut);
@@ -183,14 +184,14 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
    * lock.
    */
   const copyUntilRefused = async (node: string) => {
-    await waitUpToAMinute(`${node} refuses`, async () =>
+    await waitUntil(`${node} refuses`, async () =>
       (await baton(node, 'copy run web --json')).stdout.includes('"refused"'),
     );
-    await waitUpToAMinute(`${node} has the alarm`, () => hasAlarm(node));
+    await waitUntil(`${node} has the alarm`, () => hasAlarm(node));
   };
 
   test('a failed node that gets its package back does not overwrite newer files on the other node', async () => {
-    await waitUpToAMinute('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
+    await waitUntil('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
     await move('alpha');
     const drift = await baton('alpha', 'copy drift web --json');
     await copyUntilRefused('alpha');
@@ -209,6 +210,6 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     expect([read('alpha', `${kept}/index`), fs.statSync(at('alpha', kept, 'large')).size]).toEqual(['two', 20_000_000]);
     expect(fs.statSync(at('alpha', '.baton-kept')).mode & 0o777).toBe(0o700);
     expect((await baton('beta', 'copy status')).stdout).toMatch(/every 1h +alpha +\d+ m?s ago /);
-    await waitUpToAMinute('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
+    await waitUntil('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
   });
 });

@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { eventCauseForCopyOutcome, recordCopyOutcomes, readCopyResults } from '../../../src/companion/copy/results.js';
 import { parseRsyncChange } from '../../../src/companion/copy/rsync.js';
@@ -13,6 +10,7 @@ import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs
 import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import type { NodeStatus } from '../../../src/core/status.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { configWithCopyJobs } from './cluster-file.js';
 
 describe('copy job configuration', () => {
@@ -157,8 +155,7 @@ test.each([
 ] as const)(
   'a postponed file copy keeps an earlier refusal or drift result only until the package is started again (earlier result %s in run "one", postponed in run "%s", stored result: %s)',
   async (first, tenure, wanted) => {
-    const stateDir = mkdtempSync(join(tmpdir(), 'baton-copy-'));
-    onTestFinished(() => rmSync(stateDir, { recursive: true }));
+    const stateDir = directoryForTest('copy');
     const task = copyTasksForNode(parseCluster(configWithCopyJobs('{ path: /a }')), 'alpha', stateDir)[0]!;
     const control = { note: async () => {} };
     await recordCopyOutcomes(task, 'one', [{ to: 'beta', result: first, text: '' }], control);

@@ -3,20 +3,19 @@
  * folders.
  */
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
 import type { DaemonStatus, CompanionEvent } from '../../../src/client/document.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { runCopyJob, type CopyRunOptions } from '../../../src/companion/copy/run.js';
 import { copyTasksForNode } from '../../../src/companion/copy/task.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
+import { waitUntil } from '../../kit/wait.js';
 import { configWithCopyJobs } from './cluster-file.js';
 
 function pair(keys: object, files: string[], otherJobs: object[] = []) {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'baton-rounds-'));
-  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('rounds');
   const at = (node: string, name = ''): string => join(folder, node, 'www', name);
   const write = (node: string, name: string, text = 'one'): void => {
     fs.mkdirSync(dirname(at(node, name)), { recursive: true });
@@ -182,7 +181,7 @@ describe.skipIf(!canCreateNamespaces() || !fs.existsSync('/usr/bin/rsync'))(
       const { at, write, run, there, task, web, causes } = pair({ bandwidth: '10K' }, ['a']);
       write('here', 'large', 'x'.repeat(5_000_000));
       const first = run();
-      await waitUpToAMinute('it receives', () => fs.existsSync(at('there')));
+      await waitUntil('it receives', () => fs.existsSync(at('there')));
       web.state = 'halting';
       expect(await first).toBe('waits: is not up to date: the copy was aborted because web is not running');
       web.state = 'running';

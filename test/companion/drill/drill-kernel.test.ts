@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import type { DrillResult } from '../../../src/companion/drill/drill.js';
 import type { AvailabilityReport } from '../../../src/uptime/report.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
+import { waitUntil } from '../../kit/wait.js';
 import { WEB_ADDRESS, packageWithProgram, makeDrillScenario, NODES } from './network.js';
 
 const reason = kernelLabUnavailableReason();
@@ -28,14 +28,13 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
     const status = await lab.status(node);
     return status?.alarms.length === 0 && status.packages[0]!.state === 'running' && status.packages[0]!.ready?.ok;
   };
-  const allWell = () =>
-    waitUpToAMinute('all is well', async () => (await Promise.all(NODES.map(isWell))).every(Boolean));
+  const allWell = () => waitUntil('all is well', async () => (await Promise.all(NODES.map(isWell))).every(Boolean));
 
   beforeAll(async () => {
     await lab.build(makeDrillScenario(WEB, { timing: TIMING }));
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     await allWell();
-    await waitUpToAMinute('the client is answered', () => lab.reaches('client', WEB_ADDRESS));
+    await waitUntil('the client is answered', () => lab.reaches('client', WEB_ADDRESS));
     lab.begin();
   });
   afterAll(() => lab.destroy());
@@ -54,12 +53,12 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
     const path = (node: string) => lab.pathOf(node, 'cluster.yaml');
     const scheduled = await json('beta', 'drill web --every 5s --notice 0s --stay 100ms --within 20s');
     expect(scheduled).toMatchObject({ code: 0, ok: true, revision: 2 });
-    await waitUpToAMinute('gamma has it', () => readFileSync(path('gamma'), 'utf8').includes('every: 5s'));
+    await waitUntil('gamma has it', () => readFileSync(path('gamma'), 'utf8').includes('every: 5s'));
     const isScheduled = ({ evidence }: { evidence?: object }) => evidence !== undefined && 'due' in evidence;
-    await waitUpToAMinute('it is drilled', () => drills().some((line) => isScheduled(line) && line.cause === 'passed'));
+    await waitUntil('it is drilled', () => drills().some((line) => isScheduled(line) && line.cause === 'passed'));
     // The lock prevents further drills while the report is compared.
     await baton('alpha', 'node lock gamma --owner ann --reason report');
-    await waitUpToAMinute('no drill is under way', () => drills().at(-1)!.cause !== 'announced');
+    await waitUntil('no drill is under way', () => drills().at(-1)!.cause !== 'announced');
     expect(
       new Set(
         drills()
@@ -98,18 +97,18 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
     { timeout: 180_000 },
     async () => {
       await lab.clearFault({ fault: 'kill', node: 'gamma' });
-      await waitUpToAMinute('gamma is back', () => isWell('gamma'));
+      await waitUntil('gamma is back', () => isWell('gamma'));
       /**
        * Sends a signal to the process of the next drill once it has moved the package. Returns the drill's result from
        * the event log.
        */
       const cutOff = async (signal: NodeJS.Signals) => {
-        await waitUpToAMinute(
+        await waitUntil(
           'it has moved',
           () => drills().at(-1)!.cause === 'announced' && lab.currentOwner(WEB_ADDRESS) === 'beta',
         );
         process.kill(Number(drills().at(-1)!.evidence!['pid']), signal);
-        await waitUpToAMinute('it has a result', () => drills().at(-1)!.cause !== 'announced');
+        await waitUntil('it has a result', () => drills().at(-1)!.cause !== 'announced');
         return drills().at(-1)!.evidence!['text'];
       };
       const schedule = async (words: string) =>

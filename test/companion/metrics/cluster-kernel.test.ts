@@ -13,8 +13,8 @@ import { parseFault, scenarioSchema } from '../../../drivers/scenario/scenario.j
 import { startPrometheusMetrics } from '../../../src/companion/metrics/metrics.js';
 import type { SupportArchiveManifest } from '../../../src/cli/support/archive.js';
 import { readFileOrNull } from '../../../src/host/host-files.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { readArchiveFiles } from '../../cli/support/unpacked.js';
+import { waitUntil } from '../../kit/wait.js';
 import { Prometheus } from './prometheus.js';
 import { CLUSTER_TILE_QUERY, PROMETHEUS_SKIP_REASON, promtool, DASHBOARD_QUERIES } from './samples.js';
 
@@ -65,8 +65,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
   const onAlpha = (name: string) => lab.pathOf('alpha', name);
   const baton = (words: string) => lab.runCommand('alpha', words.split(' '));
   const scrape = (node: string) => prometheus.scraped.get(node)!.text();
-  const sees = (query: string, value = 1) =>
-    waitUpToAMinute(query, async () => (await prometheus.value(query)) === value);
+  const sees = (query: string, value = 1) => waitUntil(query, async () => (await prometheus.value(query)) === value);
   let key = '';
 
   /** Creates a support archive, asserts that it contains no secret, and returns its files. */
@@ -96,7 +95,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     await Promise.all(NODES.map(start));
     // batond writes both files in the background, so an event reaches them some time after the control socket.
     for (const path of [onAlpha('state/journal.jsonl'), onAlpha('baton.log')])
-      await waitUpToAMinute(
+      await waitUntil(
         `the program's output is in ${path}`,
         () => !!readFileOrNull(path)?.includes('logs in with planted'),
       );
@@ -140,9 +139,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
 
   test('the metrics count lost poll frames', async () => {
     await lab.injectFault(parseFault('loss 20%'));
-    await waitUpToAMinute('a poll is lost', async () =>
-      /^baton_nic_polls_lost_total.* [1-9]/m.test(await scrape('beta')),
-    );
+    await waitUntil('a poll is lost', async () => /^baton_nic_polls_lost_total.* [1-9]/m.test(await scrape('beta')));
     await lab.clearFault(parseFault('loss 20%'));
   });
 

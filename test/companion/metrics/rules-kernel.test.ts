@@ -1,9 +1,9 @@
 /** Uses `promtool test rules` to check that each alert fires when it should, and only then. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { CLUSTER_TILE_QUERY, PROMETHEUS_SKIP_REASON, promtool, ALERT_RULES, RULES_FILE } from './samples.js';
 
 /**
@@ -153,8 +153,7 @@ function promtoolTest(name: string, series: Series, expr: string, value: number,
 }
 
 function complaintsOf(tests: object[]): string {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-rules-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('rules');
   writeFileSync(join(folder, 'tests.yml'), stringify({ rule_files: [RULES_FILE], evaluation_interval: '5m', tests }));
   return promtool(['test', 'rules', join(folder, 'tests.yml')]);
 }

@@ -5,8 +5,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Notifier } from '../../../src/companion/notify/notifier.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { statusOf, type Observation } from './observation.js';
-import { openDispatcher, parseReceivers, scratchFolder, shiftWallClock, soon } from './samples.js';
+import { openDispatcher, parseReceivers, shiftWallClock, soon } from './samples.js';
 
 const SERVER = '/usr/bin/prometheus-alertmanager';
 const reason = existsSync(SERVER) ? '' : '(needs the Debian package prometheus-alertmanager)';
@@ -18,7 +19,7 @@ interface Alert {
 }
 
 async function startAlertmanager(): Promise<string> {
-  const folder = scratchFolder();
+  const folder = directoryForTest('notify');
   writeFileSync(join(folder, 'config.yml'), '{ route: { receiver: none }, receivers: [{ name: none }] }');
   const files = ['--config.file=config.yml', '--storage.path=.'];
   const server = spawn(SERVER, [...files, '--web.listen-address=127.0.0.1:0', '--cluster.listen-address='], {
@@ -39,7 +40,7 @@ async function startAlertmanager(): Promise<string> {
 /** Returns a function that shows the node an observation for ten seconds of its daemon's clock. */
 async function startNode(sender: string, url: string): Promise<(sight: Observation) => void> {
   const entry = `webhook: { url: '${url}', format: alertmanager }`;
-  const { office, store } = await openDispatcher(scratchFolder(), entry);
+  const { office, store } = await openDispatcher(directoryForTest('notify'), entry);
   const origin = { cluster: 'shop', sender, console: `http://${sender}:7780/` };
   const notifier = new Notifier(store.state, {
     origin,

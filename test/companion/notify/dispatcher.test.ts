@@ -8,7 +8,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { deliverMessage } from '../../../src/companion/notify/receiver.js';
 import { send } from '../../../src/companion/notify/transport/mail.js';
-import { makeMessage, openDispatcher, parseReceivers, scratchFolder, soon } from './samples.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
+import { makeMessage, openDispatcher, parseReceivers, soon } from './samples.js';
 
 /** Starts a webhook server that responds with `status`. With status 0, it never responds. */
 async function hookThatAnswers(status: number) {
@@ -29,7 +30,7 @@ async function hookThatAnswers(status: number) {
 }
 
 test('a message is retried under the same ID until it is delivered, in order and across a restart, with an alarm in the meantime', async () => {
-  const [hook, folder] = [await hookThatAnswers(503), scratchFolder()];
+  const [hook, folder] = [await hookThatAnswers(503), directoryForTest('notify')];
   const first = await openDispatcher(folder, hook.entry);
   first.office.dispatch([makeMessage('nic-down', 'one'), makeMessage('nic-down', 'two')]);
   const alarm =
@@ -50,7 +51,7 @@ test('a message is retried under the same ID until it is delivered, in order and
 
 test('a rejected message does not block others, and raises the delivery alarm unless it is about that alarm', async () => {
   const hook = await hookThatAnswers(400);
-  const { office, alarms, notes } = await openDispatcher(scratchFolder(), hook.entry);
+  const { office, alarms, notes } = await openDispatcher(directoryForTest('notify'), hook.entry);
   office.dispatch([makeMessage('notify')]);
   await soon(() => expect(notes).toEqual(['rejected']));
   expect(alarms).toEqual([null]);
@@ -61,7 +62,7 @@ test('a rejected message does not block others, and raises the delivery alarm un
 
 test('neither a hanging receiver nor an unwritable state directory delays a message to another receiver', async () => {
   const [hung, well] = [await hookThatAnswers(0), await hookThatAnswers(200)];
-  const { office, alarms } = await openDispatcher(join(scratchFolder(), 'gone'), hung.entry, well.entry);
+  const { office, alarms } = await openDispatcher(join(directoryForTest('notify'), 'gone'), hung.entry, well.entry);
   office.dispatch([makeMessage('node-lost')]);
   await soon(() => expect(well.taken).toEqual(['node-lost']));
   expect(alarms.at(-1)).toMatch(/notify.json cannot be written/);
@@ -79,7 +80,7 @@ test.each([
 });
 
 test('the notifier skips past events that no receiver subscribed to, so a receiver added later does not get them', async () => {
-  const [folder, entry] = [scratchFolder(), '{ exec: [/bin/true], severity: critical }'];
+  const [folder, entry] = [directoryForTest('notify'), '{ exec: [/bin/true], severity: critical }'];
   const { office, store } = await openDispatcher(folder, entry);
   store.state.cursor = { time: 'before' };
   await store.save();

@@ -10,7 +10,8 @@ import type { MailDestination } from '../../../src/config/model/notification.js'
 import { attemptTimeoutMs, deliverMessage } from '../../../src/companion/notify/receiver.js';
 import { lookupHost } from '../../../src/companion/notify/transport/host-lookup.js';
 import { ehloName, SMTP_TIMEOUTS, submitMail } from '../../../src/companion/notify/transport/smtp.js';
-import { makeMessage, openDispatcher, parseReceivers, scratchFolder, shiftWallClock, soon } from './samples.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
+import { makeMessage, openDispatcher, parseReceivers, shiftWallClock, soon } from './samples.js';
 
 const LOGIN = 'user: me, password: Hunter2';
 
@@ -103,13 +104,13 @@ test('a mail server is found through the system resolver, or in the hosts file i
   onTestFinished(() => resolver.mockRestore());
   expect(await deliver((await startRelay({})).entry('', 'relay.test'))).toBeNull();
   resolver.mockReturnValue(new Promise(() => {}));
-  const hosts = join(scratchFolder(), 'hosts');
+  const hosts = join(directoryForTest('notify'), 'hosts');
   writeFileSync(hosts, '127.0.0.2 old # relay.test\n\n 127.0.0.1\tmail Relay.test\n');
   expect(await lookupHost('relay.test', {}, hosts)).toEqual(found);
 });
 
 test('a wrong password is not quoted, and is retried only after minutes or when it changes', async () => {
-  const [relay, folder] = [await startRelay({ AUTH: '535 Hunter2 is wrong in $' }), scratchFolder()];
+  const [relay, folder] = [await startRelay({ AUTH: '535 Hunter2 is wrong in $' }), directoryForTest('notify')];
   const restartUntil = async (alarm: RegExp): Promise<number> => {
     const { office, alarms } = await openDispatcher(folder, relay.entry(LOGIN));
     office.dispatch([makeMessage('nic-down')]);
@@ -130,7 +131,7 @@ test('a wrong password is not quoted, and is retried only after minutes or when 
 
 test('a deferred recipient gets the mail later, and the other gets it at once and only once', async () => {
   const relay = await startRelay({ 'RCPT TO:<b': '450 busy' });
-  const { office, alarms, notes } = await openDispatcher(scratchFolder(), relay.entry());
+  const { office, alarms, notes } = await openDispatcher(directoryForTest('notify'), relay.entry());
   office.dispatch([makeMessage('nic-down'), makeMessage('nic-down')]);
   await soon(() => expect(notes).toEqual(['sent', 'sent']));
   await soon(() => expect(alarms.at(-1)).toContain('b@example.com (450 busy)'));
@@ -145,7 +146,7 @@ test('a deferred recipient gets the mail later, and the other gets it at once an
 
 test('a server that never confirms a mail gets three copies, and then the next mail', async () => {
   const relay = await startRelay({ '.': 'close' });
-  const { office, alarms, notes } = await openDispatcher(scratchFolder(), relay.entry());
+  const { office, alarms, notes } = await openDispatcher(directoryForTest('notify'), relay.entry());
   office.dispatch([makeMessage('nic-down'), makeMessage('nic-down')]);
   await soon(() => expect(notes).toHaveLength(2));
   expect([relay.count('.'), alarms.at(-1)]).toEqual([6, expect.stringContaining('did not confirm')]);

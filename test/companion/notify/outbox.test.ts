@@ -14,7 +14,8 @@ import {
 } from '../../../src/companion/notify/outbox.js';
 import { isRecentEnoughToNotify, NotifyStateStore } from '../../../src/companion/notify/store.js';
 import { mailBody } from '../../../src/companion/notify/transport/mail.js';
-import { makeMessage, parseReceivers, scratchFolder } from './samples.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
+import { makeMessage, parseReceivers } from './samples.js';
 
 function sent(outbox: Outbox, wishes: NotifyFilter, now: number, ...messages: NotificationMessage[]): string[] {
   for (const one of messages) enqueueMessage(outbox, one);
@@ -47,7 +48,7 @@ test('a receiver that lists an event explicitly still gets it when redundancy ha
 });
 
 test('a message queued in a version 0.2.0 state file is kept and sent as a mail', async () => {
-  const folder = scratchFolder();
+  const folder = directoryForTest('notify');
   const { summary: _, ...old } = makeMessage('node-lost', 'alpha is lost');
   const outboxes = { 'mail a@example.com': { ...emptyOutbox(), waiting: [old] } };
   const state = { cursor: null, book: { epochs: {}, troubles: {} }, outboxes };
@@ -102,7 +103,7 @@ test.each([
   ['a truncated end', (text: string) => text.slice(0, 30), /is damaged/],
   ['an unknown format version', (text: string) => text.replace('"format":1', '"format":2'), /another version/],
 ])('a notification state file with %s is reported and ignored', async (_what, spoil, why) => {
-  const folder = scratchFolder();
+  const folder = directoryForTest('notify');
   const store = new NotifyStateStore(folder);
   store.state.book.epochs['web'] = '1.2';
   await store.save();

@@ -4,8 +4,7 @@
  * Proves: docs/samples/BATON-MIB.txt
  */
 import { createHmac } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -17,7 +16,8 @@ import { readFileOrNull } from '../../../src/host/host-files.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import type { NotifyState } from '../../../src/companion/notify/store.js';
 import { plainNetwork } from '../../bench/network.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { waitUntil } from '../../kit/wait.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const CLIENT = '10.77.0.254';
@@ -42,8 +42,7 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
       .map(({ body }) => JSON.parse(body) as NotificationMessage)
       .filter((it) => it.event === event);
   const copiesOf = (id: string): string[][] => KEPT.map((name) => linesOf(name).filter((line) => line.includes(id)));
-  const allHave = (id: string) =>
-    waitUpToAMinute(`all have ${id}`, () => copiesOf(id).every((lines) => lines.length > 0));
+  const allHave = (id: string) => waitUntil(`all have ${id}`, () => copiesOf(id).every((lines) => lines.length > 0));
   const hasSentAll = (node: string): boolean => {
     const { state } = JSON.parse(readFileSync(lab.pathOf(node, 'state/notify.json'), 'utf8')) as { state: NotifyState };
     return Object.values(state.outboxes).every(({ sending, waiting }) => sending === null && waiting.length === 0);
@@ -79,7 +78,7 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-notify-'));
+    folder = createTempDirectory('notify');
     const notify = [
       { webhook: { url: `http://${CLIENT}:9000/alert`, secret: 'Hunter2', headers: { 'X-Team': 'ops' } } },
       { mail, group: false },
@@ -95,10 +94,10 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
     startServers();
     const listens = (name: string): boolean => linesOf(name).some((line) => line.includes('NET-SNMP version'));
     const isReady = (): boolean => ['ready', 'log.sock'].map(at).every(existsSync) && ['trap', 'inform'].every(listens);
-    await waitUpToAMinute('the receivers listen', isReady);
+    await waitUntil('the receivers listen', isReady);
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
-    await waitUpToAMinute(
+    await waitUntil(
       'web is served',
       () => received('package-started').length > 0 && received('node-started').length === 3,
     );
@@ -107,7 +106,7 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
   afterAll(async () => {
     await Promise.all(servers.map((it) => it.stop()));
     await lab.destroy();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   test('baton notify test reaches every receiver, and lists the failing ones without revealing their passwords', async () => {
@@ -125,7 +124,7 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
   });
 
   test('each receiver is notified exactly once when the coordinator loses power', async () => {
-    await waitUpToAMinute('nothing is on its way', () => NODES.every(hasSentAll));
+    await waitUntil('nothing is on its way', () => NODES.every(hasSentAll));
     const dead = (await lab.status('alpha'))!.membership!.coordinator!;
     // The companion processes of the other nodes are killed at the same moment, and must neither lose nor repeat a
     // notification.
@@ -134,13 +133,13 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
       process.kill((await namespacePids(lab.namespaceOf(node))).find(isCompanion)!, 'SIGKILL');
     const hadWeb = lab.currentOwner('10.77.0.100') === dead;
     await lab.injectFault({ fault: 'power-off', node: dead });
-    await waitUpToAMinute('the loss is told', () => received('node-lost').length > 0);
+    await waitUntil('the loss is told', () => received('node-lost').length > 0);
     const [lost] = received('node-lost') as [NotificationMessage];
     await allHave(lost.id);
     expect(copiesOf(lost.id).map((lines) => lines.length)).toEqual(KEPT.map(() => 1));
     expect(received('node-lost')).toMatchObject([{ node: dead, severity: 'warning', state: 'raised' }]);
     expect(received('node-started')).toHaveLength(3);
-    await waitUpToAMinute(
+    await waitUntil(
       'a failover is told, if there was one',
       () => received('package-failed-over').length === Number(hadWeb),
     );

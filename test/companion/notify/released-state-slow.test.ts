@@ -8,9 +8,10 @@ import { emptyOutbox, nextMessageToSend } from '../../../src/companion/notify/ou
 import { NotifyStateStore } from '../../../src/companion/notify/store.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
 import type { NodeStatus } from '../../../src/core/status.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { buildRelease, whyReleasesUnavailable, type Release } from '../../release.js';
 import { statusOf, type Observation } from './observation.js';
-import { parseReceivers, scratchFolder } from './samples.js';
+import { parseReceivers } from './samples.js';
 
 const ORIGIN = { cluster: 'shop', sender: 'alpha' };
 const HEALTHY: Observation = { coordinator: 'alpha' };
@@ -33,7 +34,7 @@ describe.skipIf(reason)(`the notification state of a release ${reason ?? ''}`, {
     ['0.3.0', 'companion/notify', 'event-reporter.js', 'update'],
     ['0.4.0', 'companion/notify', 'event-reporter.js', 'update'],
   ] as const)('%s keeps its queue, and its open problems end once', async (release, folder, file, update) => {
-    const stateDir = scratchFolder();
+    const stateDir = directoryForTest('notify');
     const old = new (await classIn<NotifyStateStore>(release, `${folder}/store.js`))(stateDir);
     const reporter = new (await classIn<Reporter>(release, `${folder}/${file}`))(old.state.book, ORIGIN, 1000);
     let now = 0;

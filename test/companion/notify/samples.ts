@@ -1,7 +1,4 @@
 /** Configuration files and messages for the notification tests. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { NotifyEvent } from '../../../src/config/model/notify-events.js';
 import { parseCluster } from '../../../src/config/parse.js';
@@ -22,13 +19,6 @@ let count = 0;
 export function makeMessage(event: NotifyEvent, text: string = event, at = 0): NotificationMessage {
   const rest = { id: `id${++count}`, time: new Date(at).toISOString(), state: 'raised' } as const;
   return createMessage({ cluster: 'shop', sender: 'beta' }, { event, text }, rest);
-}
-
-/** Creates a temporary folder that is removed after the test. */
-export function scratchFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-notify-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-  return folder;
 }
 
 export const soon = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 10 });

@@ -1,17 +1,17 @@
 /** Tests `baton notify test` against HTTPS and SMTPS servers on loopback, whose certificate comes from a private CA. */
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer as createHttp } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { connect, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { LabCertificates } from '../../../drivers/namespaces/certificates.js';
 import { batonExecutablePath } from '../../../src/config/version.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { configWithReceivers } from './samples.js';
 
 const reason = spawnSync('openssl', ['version']).status === 0 ? '' : '(needs the Debian package openssl)';
@@ -36,7 +36,7 @@ describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
   });
 
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
+    folder = createTempDirectory('tls');
     certificates = await LabCertificates.make(join(folder, 'certificates'), []);
     const [key, cert] = ['server.key', 'server.pem'].map((name) => readFileSync(certificates.path(name)));
     https = createServer({ key, cert }, (request, response) => {
@@ -68,7 +68,7 @@ describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
     https.close();
     smtp.close();
     proxy.close();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   /** Runs `baton notify test` and returns the outcomes for the webhook and the mail. */

@@ -1,14 +1,14 @@
 /** A record without a format number has format 1, and a record of a later format is refused and left alone. */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { randomVersion } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { readCredentials, serializeCredentials } from '../../../src/config/tie-breaker-credentials.js';
 import { HookRecords } from '../../../src/daemon/hooks/hook-records.js';
 import { readAcceptedConfig, writeAcceptedConfig } from '../../../src/daemon/revisions/accepted-config.js';
 import { RECORD_FILE_NAME, RegisterStore } from '../../../src/daemon/tie-breaker/store.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const hooksIn = (folder: string): HookRecords => new HookRecords(folder, 'boot', (error) => expect.fail(error.message));
 const registerIn = (folder: string): RegisterStore => new RegisterStore(folder, 'shop', (line) => expect.fail(line));
@@ -46,8 +46,7 @@ const RECORDS: { file: string; write: (folder: string) => unknown; read: (folder
 test.each(RECORDS)(
   '$file is read without a format number, and refused with an unknown one',
   async ({ file, write, read }) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-format-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('format');
     const path = join(folder, file);
     await write(folder);
     const [written, value] = [readFileSync(path, 'utf8'), await read(folder)];

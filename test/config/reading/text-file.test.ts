@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { TEXT_FILE_MAX_BYTES, readTextFile, decodeTextFile } from '../../../src/config/reading/text-file.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const TEXT = '# Büro\ncluster: shop\n';
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
@@ -28,8 +28,7 @@ describe('text file encodings', () => {
 });
 
 describe('file size limit', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-text-'));
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = directoryForSuite('text');
   const sized = (bytes: number): string => {
     const path = join(folder, String(bytes));
     writeFileSync(path, Buffer.alloc(bytes, '#'));

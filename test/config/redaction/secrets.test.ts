@@ -1,11 +1,11 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { checkWorldReadableSecrets, findUrlTokens, withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { fenceAgentSecrets } from '../../../src/core/membership/fencing/fence-agent.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
 test('a redacted configuration file contains no password and is otherwise equivalent', () => {
@@ -44,8 +44,7 @@ test('file names, ports and addresses are not treated as secrets', () => {
 });
 
 test('a world-readable configuration file with a password is reported with the chmod that fixes it', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-secrets-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('secrets');
   const path = join(folder, 'cluster.yaml');
   const told = (text: string, mode: number): string[] => {
     writeFileSync(path, text);

@@ -1,18 +1,17 @@
 /** A node named `arbiter` cannot be created, but a cluster that already has one keeps running. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { whyChangeIsRefused } from '../../../src/config/change.js';
 import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
 import { draftNewConfig, addNodeToConfig } from '../../../src/cli/setup/draft.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
 const RESERVED = TWO_NODE_CONFIG.replaceAll('beta', 'arbiter');
 const MESSAGE = 'the node name arbiter is reserved';
-const folder = mkdtempSync(join(tmpdir(), 'baton-reserved-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForSuite('reserved');
 
 test.each([[['check']], [['what-if', 'power-off alpha']], [['audit']]])(
   'baton %j rejects the reserved node name "arbiter"',

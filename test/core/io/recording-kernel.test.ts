@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createCipher } from '../../../drivers/cipher.js';
@@ -9,10 +8,10 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/name
 import { CryptoCallRecorder, parseRecordingLine, formatRecordingLine } from '../../../src/core/io/recording.js';
 import { parseScenario } from '../../../src/simulation/load.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 import { KEY_ID } from '../../no-cipher.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-recording-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = directoryForSuite('recording');
 
 describe('a recorded line', () => {
   it('a recorded input keeps its binary data when written and read back', () => {

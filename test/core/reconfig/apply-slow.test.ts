@@ -3,11 +3,11 @@
  * cover the ordinary cases.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import {
   addressResource,
   labAddress,
@@ -314,8 +314,7 @@ describe('a manually edited configuration file', () => {
 });
 
 test('recordings of a configuration change replay without a violation', async () => {
-  const record = mkdtempSync(join(tmpdir(), 'baton-change-'));
-  onTestFinished(() => rmSync(record, { recursive: true }));
+  const record = directoryForTest('change');
   const fixture = await createChangeFixture(MORE, { record });
   await fixture.do('alpha', 'apply more');
   await fixture.pass(2500);

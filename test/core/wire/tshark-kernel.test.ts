@@ -3,12 +3,12 @@
  * frame is malformed.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as arp from '../../../src/core/wire/arp.js';
 import * as ndp from '../../../src/core/wire/ndp.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { MAC_ONE, MAC_TWO } from './vectors.js';
 
 const FIELDS = [
@@ -55,7 +55,7 @@ function pcap(frames: Uint8Array[]): Buffer {
 }
 
 function dissect(frames: Uint8Array[]): DissectedFields[] {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-tshark-'));
+  const folder = createTempDirectory('tshark');
   try {
     const file = join(folder, 'frames.pcap');
     writeFileSync(file, pcap(frames));
@@ -74,7 +74,7 @@ function dissect(frames: Uint8Array[]): DissectedFields[] {
         return Object.fromEntries(values.filter(([, value]) => value !== '')) as DissectedFields;
       });
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   }
 }
 

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { addNamespace } from '../../kit/namespace.js';
 
 export const VIRTUAL_IPS = { 4: '10.77.0.100', 6: 'fd77::100' } as const;
 export const PORT = 7000;
@@ -52,7 +53,7 @@ export function runOn(lab: NamespacesLab, host: string, script: string): string 
 
 /** Adds the host `far`. The lab removes its namespace with the others. */
 export function addHostBehindFirewall(lab: NamespacesLab): void {
-  execFileSync('ip', ['netns', 'add', lab.namespaceOf('far')]);
+  addNamespace(lab.namespaceOf('far'));
   runOn(
     lab,
     'client',

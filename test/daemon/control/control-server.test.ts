@@ -1,7 +1,6 @@
 /** Tests roles and limits on a real socket. The test chooses the peer credentials, so that it does not need root. */
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -16,6 +15,7 @@ import {
   USER_LIMITS,
 } from '../../../src/daemon/control/quota.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const peers = vi.hoisted((): object[] => []);
 vi.mock('../../../drivers/linux/sockets/peer-credentials.js', () => ({ readPeerCredentials: () => peers.shift() }));
@@ -42,7 +42,7 @@ const log = (entry: Partial<JournalLine>): void =>
   void journal.push({ at: 10 * journal.length, package: 'web', ...entry } as JournalLine);
 
 beforeEach(async () => {
-  runDir = mkdtempSync(join(tmpdir(), 'baton-roles-'));
+  runDir = createTempDirectory('roles');
   [asked, journal] = [[], []];
   handler = {
     status: () => Promise.resolve(STATUS),
@@ -62,7 +62,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await server.close();
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
 });
 
 function connectAs(user: User): Promise<Control> {

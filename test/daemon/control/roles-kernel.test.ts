@@ -10,7 +10,7 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/name
 import { scenarioSchema } from '../../../drivers/scenario/scenario.js';
 import { Control } from '../../../src/client/control.js';
 import { lookUpGroupId } from '../../../src/host/group.js';
-import { waitUpToAMinute } from '../systemd.js';
+import { waitUntil } from '../../kit/wait.js';
 import type { CommandOutcome } from './run-commands.js';
 
 const PAGE = 'docs/reference/roles.md';
@@ -129,7 +129,7 @@ async function startCluster(nodes: string[]): Promise<NamespacesLab> {
     mkdirSync(lab.pathOf(node, 'baton'));
     for (const folder of ['..', '.', 'run']) chmodSync(lab.pathOf(node, folder), 0o755);
     chmodSync(lab.pathOf(node, 'cluster.yaml'), 0o600);
-    await waitUpToAMinute('web is running', async () => (await lab.status(node))?.packages[0]?.state === 'running');
+    await waitUntil('web is running', async () => (await lab.status(node))?.packages[0]?.state === 'running');
   }
   return lab;
 }
@@ -207,7 +207,7 @@ describe.skipIf(reason)(`roles on the real kernel ${reason ?? ''}`, () => {
     const lab = await startCluster(nodes);
     // Whichever node wins the first election, the coordinator's role then follows the package.
     const [coordinator, node] = ['alpha', 'gamma'];
-    await waitUpToAMinute('a drill can run', async () => {
+    await waitUntil('a drill can run', async () => {
       const status = await lab.status(node);
       const isSettled = status?.membership?.coordinator === coordinator && status.alarms.length === 0;
       return isSettled && status.packages[0]!.ready?.ok === true;
@@ -228,7 +228,7 @@ describe.skipIf(reason)(`roles on the real kernel ${reason ?? ''}`, () => {
       node: coordinator,
       evidence: { asked: node, by: 'nobody (uid 65534)' },
     });
-    await waitUpToAMinute('the read-only role is withdrawn', async () => {
+    await waitUntil('the read-only role is withdrawn', async () => {
       const [status] = await runAs(lab, node, 'read-only', ['status']);
       return status!.output.includes('permission denied');
     });

@@ -1,21 +1,19 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { HOOK_STATES, type Hook, type HookState } from '../../../src/config/model/hook.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { HookRecords } from '../../../src/daemon/hooks/hook-records.js';
 import { HookRunner, WAITING_MAX } from '../../../src/daemon/hooks/hook-runner.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const PATIENCE_MS = 20_000;
 let folder: string;
 let events: Omit<JournalEntry, 'at'>[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-hooks-'));
+  folder = directoryForTest('hooks');
   events = [];
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const told = (): string[] =>
   existsSync(`${folder}/told`) ? readFileSync(`${folder}/told`, 'utf8').trim().split('\n') : [];

@@ -1,9 +1,10 @@
 /** Follows the hooks of real daemons through the life of a package. Each test continues from the last. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { plainNetwork } from '../../bench/network.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const NODES = ['alpha', 'beta'];
 const reason = kernelLabUnavailableReason();
@@ -20,7 +21,7 @@ describe.skipIf(reason !== null)(`hooks ${reason ?? ''}`, () => {
   };
 
   beforeAll(async () => {
-    folder = mkdtempSync('/var/lib/baton-hooks-');
+    folder = createTempDirectory('hooks', '/var/lib');
     const web = {
       nodes: NODES,
       checks: [{ noFile: `${folder}/down`, nodes: ['beta'], required: true, every: '100ms', fall: 1, rise: 1 }],
@@ -39,7 +40,7 @@ describe.skipIf(reason !== null)(`hooks ${reason ?? ''}`, () => {
   });
   afterAll(async () => {
     await lab.destroy();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   it('both nodes start as standbys, and a failed hook is only logged', async () => {

@@ -1,5 +1,4 @@
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
@@ -15,6 +14,7 @@ import { HISTORY_FOLDER, LinkHistoryLog } from '../../../src/daemon/link-history
 import { ANSWER_POINTS_MAX } from '../../../src/daemon/link-history/query.js';
 import { encodeRecord } from '../../../src/daemon/link-history/record.js';
 import { Tier, TIER_BYTES_MAX, TIERS } from '../../../src/daemon/link-history/tier.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { cleanPaths } from '../../render/text/lossy-status.js';
 import { storeFullHistory } from './stored-history.js';
 
@@ -29,14 +29,14 @@ let now: number;
 let probes: number;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-links-'));
+  folder = createTempDirectory('links');
   history = new LinkHistoryLog(folder);
   now = START;
   probes = 0;
 });
 afterEach(() => {
   vi.useRealTimers();
-  rmSync(folder, { recursive: true });
+  removeDirectory(folder);
 });
 
 function tableWith(row: Row): PathTableStatus {

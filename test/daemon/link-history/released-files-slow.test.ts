@@ -1,10 +1,10 @@
 /** Opens history files that the code of version 0.4.0 has written. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { DAY_MS, HOUR_MS, mergePoints, MINUTE_MS, type LinkHistory } from '../../../src/client/link-history.js';
 import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { buildRelease, whyReleasesUnavailable } from '../../release.js';
 import { cleanPaths } from '../../render/text/lossy-status.js';
 
@@ -13,12 +13,12 @@ const PATH = { from: NICS[0]!, to: NICS[1]! };
 let folder: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-links-'));
+  folder = createTempDirectory('links');
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now: Date.now() - 4 * DAY_MS });
 });
 afterEach(() => {
   vi.useRealTimers();
-  rmSync(folder, { recursive: true });
+  removeDirectory(folder);
 });
 
 /** Runs the release's history, in which the fifth minute loses half of its probes. Returns its answer about one path. */

@@ -1,9 +1,9 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { Journal } from '../../../src/daemon/logging/journal.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const entry = (cause: string): JournalEntry => ({ at: 5, event: 'operator', cause });
 const fail = (error: Error | null): void => {
@@ -12,8 +12,7 @@ const fail = (error: Error | null): void => {
 
 describe('the event log', () => {
   let stateDir: string;
-  beforeEach(() => (stateDir = mkdtempSync(join(tmpdir(), 'baton-journal-'))));
-  afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
+  beforeEach(() => (stateDir = directoryForTest('journal')));
 
   it('the event log survives a restart and skips a line truncated by a crash', async () => {
     const first = new Journal(stateDir, 'alpha', fail);

@@ -1,14 +1,15 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { FlightRecorder } from '../../../src/daemon/logging/recorder.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 describe('recorder', () => {
   it('the recorder asks for a new file after 64 MiB and keeps the last four files', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-recorder-'));
+    const folder = createTempDirectory('recorder');
     try {
       let full = 0;
       const recorder = new FlightRecorder(
@@ -28,14 +29,14 @@ describe('recorder', () => {
       expect(readdirSync(folder).sort()).toEqual([3, 4, 5, 6].map((i) => `recording-00000${i}.jsonl`));
       expect(readFileSync(join(folder, 'recording-000005.jsonl'), 'utf8')).toBe('start 5\n');
     } finally {
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     }
   });
 
   it.skipIf(!asRoot)(
     'on a full disk, failed recordings do not displace earlier ones (needs root: a tmpfs)',
     async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'baton-recorder-'));
+      const folder = createTempDirectory('recorder');
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', folder]);
       try {
         const errors: string[] = [];
@@ -51,7 +52,7 @@ describe('recorder', () => {
         expect([new Set(errors), readdirSync(folder)]).toEqual([new Set(['ENOSPC']), ['recording-000001.jsonl']]);
       } finally {
         execFileSync('umount', [folder]);
-        rmSync(folder, { recursive: true });
+        removeDirectory(folder);
       }
     },
   );

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { ResilientLogFile } from '../../../src/daemon/logging/resilient-log-file.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 describe('an append-only file that retries writes', () => {
   let folder: string;
@@ -13,10 +13,9 @@ describe('an append-only file that retries writes', () => {
     new ResilientLogFile('log', { path: folder }, (error) => errors.push(error && error.message.split(':')[0]!), 10);
   const text = (): string => readFileSync(join(folder, 'log'), 'utf8');
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-lasting-'));
+    folder = directoryForTest('lasting');
     errors = [];
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it('an append-only file writes its buffered lines once it can, and reports each error once', async () => {
     mkdirSync(join(folder, 'log'));

@@ -49,7 +49,7 @@ const IDLE: ClientGroup[] = [
   { habit: 'silent', count: 1 },
 ];
 const QUIET: ClientGroup = { habit: 'rare', count: 1 };
-const STRANGERS: ClientGroup = { ...CUT_OFF, only: 'after' };
+const UNLISTED: ClientGroup = { ...CUT_OFF, only: 'after' };
 const FLOOD: ClientGroup = { habit: 'flood', count: 1, only: 'after' };
 const INTRUDER: ClientGroup = { habit: 'requests', count: 1, path: '/wp-login.php', fails: true };
 
@@ -278,9 +278,9 @@ export const OUTAGES: Outage[] = [
 const QUIET_SERVICES: Row[] = [
   ...(['nginx', 'redis', 'dnsmasq'] as const).flatMap((service) =>
     withAndWithoutStandby({
-      title: `the allow-list of a quiet ${service} refuses strangers`,
+      title: `the allow-list of a quiet ${service} refuses unlisted clients`,
       service,
-      clients: [QUIET, STRANGERS],
+      clients: [QUIET, UNLISTED],
     }),
   ),
   ...withAndWithoutStandby(

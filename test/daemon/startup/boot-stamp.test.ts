@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { stampRunDirectory, type BootStamp } from '../../../src/daemon/startup/boot-stamp.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const NOW: BootStamp = { boot: 'b', network: '1' };
 const FOLDERS = ['hooks', 'programs'];
@@ -10,8 +10,7 @@ const FILES = ['boot.json', 'ledger.json', 'not-ours', 'switch.json'];
 const ALL = [...FOLDERS, ...FILES].sort();
 
 let runDir: string;
-beforeEach(() => void (runDir = mkdtempSync(join(tmpdir(), 'baton-stamp-'))));
-afterEach(() => rmSync(runDir, { recursive: true }));
+beforeEach(() => void (runDir = directoryForTest('stamp')));
 
 function writeRecords(): void {
   for (const name of FOLDERS) mkdirSync(join(runDir, name), { recursive: true });

@@ -1,13 +1,12 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { cacheParsedConfig, readCachedConfig } from '../../../src/daemon/startup/config-cache.js';
 import { runConfigReaderProcess } from '../../../src/daemon/startup/reader.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const runDir = mkdtempSync(join(tmpdir(), 'baton-reading-'));
-afterAll(() => rmSync(runDir, { recursive: true }));
+const runDir = directoryForSuite('reading');
 
 const [file, kept] = [join(runDir, 'cluster.yaml'), join(runDir, 'reading.json')];
 const text = readFileSync('docs/samples/postgresql.yaml', 'utf8');

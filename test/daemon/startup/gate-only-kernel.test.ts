@@ -1,11 +1,11 @@
 /** Tests `baton daemon --gate-only` on the real kernel, in a separate namespace. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 import type { FromWriter, ToWriter } from '../../drivers/linux/inside/gate-process.js';
 import { NamespaceProcess } from '../../drivers/linux/process.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const MODULE = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
 const WRITER = new URL('../../drivers/linux/inside/gate-process.ts', import.meta.url);
@@ -33,11 +33,11 @@ let folder: string;
 describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
   beforeEach(() => {
     ns = new Namespace('gateonly', 'a');
-    folder = mkdtempSync(join(tmpdir(), 'baton-gate-only-'));
+    folder = createTempDirectory('gate-only');
   });
   afterEach(() => {
     ns.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   function makeGate(...node: string[]): Promise<string> {

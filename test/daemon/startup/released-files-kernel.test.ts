@@ -3,14 +3,14 @@
  * run any further, because the samples name real watchdogs, disks and fence devices.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { writeNewKeyFile } from '../../../src/config/key.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { packageRoot } from '../../../src/config/version.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { RELEASES, shippedClusterFiles, whyReleasesUnavailable } from '../../release.js';
 
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
@@ -38,8 +38,7 @@ interface Outcome {
 
 /** Starts the file's first node on a host that has its interfaces. `prepare` gets the state directory and the file's text. */
 function startWith(sample: string, addresses: string[] = [], prepare?: (state: string, text: string) => void): Outcome {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-released-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('released');
   const [config, runDir, stateDir, key, script] = ['cluster.yaml', 'run', 'state', 'key', 'preflight.mjs'].map((name) =>
     join(folder, name),
   ) as [string, string, string, string, string];

@@ -3,18 +3,18 @@
  * term (rule E5).
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const baton = fileURLToPath(new URL('../../../bin/baton.js', import.meta.url));
 const TIMEOUT_MS = 90_000;
 
 describe.skipIf(!asRoot)('the state directory (needs root: network namespaces)', { timeout: TIMEOUT_MS }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-lock-'));
+  const folder = createTempDirectory('lock');
   const at = (name: string): string => join(folder, name);
   const started: ChildProcess[] = [];
   let ns: Namespace;
@@ -31,7 +31,7 @@ describe.skipIf(!asRoot)('the state directory (needs root: network namespaces)',
   afterAll(() => {
     for (const child of started) child.kill('SIGKILL');
     ns.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   /** Starts a daemon, and resolves when it is ready or with its error output when it exits. */

@@ -1,18 +1,17 @@
 /** The test plays systemd's side of sd_notify(3): a datagram socket whose path is in the environment. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ReceiveBatch } from '../../../drivers/linux/sockets/receive-batch.js';
 import { AF, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/native/socket.js';
 import { startSystemdWatchdog, notifySystemd } from '../../../src/daemon/startup/systemd-notify.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 let folder: string;
 let service: NativeSocket;
 let inbox: ReceiveBatch;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-service-'));
+  folder = createTempDirectory('service');
   const path = join(folder, 'notify');
   service = openSocket(AF.unix, SOCK.datagram, 0);
   inbox = new ReceiveBatch(service, 8, 128);
@@ -22,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   service.close();
-  rmSync(folder, { recursive: true });
+  removeDirectory(folder);
   vi.unstubAllEnvs();
 });
 

@@ -6,7 +6,7 @@ import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/name
 import { Control } from '../../../src/client/control.js';
 import { readAcceptedConfig } from '../../../src/daemon/revisions/accepted-config.js';
 import { plainNetwork } from '../../bench/network.js';
-import { waitUpToAMinute } from '../systemd.js';
+import { waitUntil } from '../../kit/wait.js';
 
 const reason = kernelLabUnavailableReason();
 const NODES = ['alpha', 'beta'];
@@ -20,7 +20,7 @@ async function startCluster(quorum: unknown = 'none') {
   for (const node of NODES) await lab.startDaemon(node);
   lab.begin();
   const isMember = (node: string, hasAlarm: boolean): Promise<unknown> =>
-    waitUpToAMinute(`${node} is a member, ${hasAlarm ? 'with' : 'without'} the alarm`, async () => {
+    waitUntil(`${node} is a member, ${hasAlarm ? 'with' : 'without'} the alarm`, async () => {
       const status = await lab.status(node).catch(() => null);
       if (status?.peers[0]?.health !== 'alive' || lab.currentOwner('10.77.0.100') === null) return false;
       return status.alarms.some(({ what }) => what === 'file-not-applied') === hasAlarm;
@@ -28,7 +28,7 @@ async function startCluster(quorum: unknown = 'none') {
   for (const node of NODES) {
     await isMember(node, false);
     // A daemon that is killed before it has stored this would start with the edited file.
-    await waitUpToAMinute(`${node} has stored that its peer runs the same configuration`, async () => {
+    await waitUntil(`${node} has stored that its peer runs the same configuration`, async () => {
       const accepted = await readAcceptedConfig(lab.pathOf(node, 'state'));
       return accepted !== null && !accepted.isUntested;
     });
@@ -59,7 +59,7 @@ test.skipIf(reason)(
 
     appendFileSync(path('alpha'), DRAFT);
     await restart('alpha');
-    for (const node of NODES) await waitUpToAMinute(`${node} runs the draft`, () => runsDraft(node).catch(() => false));
+    for (const node of NODES) await waitUntil(`${node} runs the draft`, () => runsDraft(node).catch(() => false));
     await isMember('beta', false);
 
     const valid = readFileSync(path('beta'), 'utf8');
@@ -98,14 +98,14 @@ test.skipIf(reason)(
     expect([await runsDraft('alpha'), await runsDraft('beta')]).toEqual([false, false]);
     await lab.injectFault({ fault: 'kill', node: 'beta' });
     expect(await lab.runCommand('alpha', ['apply', '--local'])).toMatchObject({ code: 0 });
-    await waitUpToAMinute('alpha runs the draft', () => runsDraft('alpha').catch(() => false));
+    await waitUntil('alpha runs the draft', () => runsDraft('alpha').catch(() => false));
   },
 );
 
 const ABSENT_ARBITER = "quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.254:2379'] } } }";
 
 function waitForAlarm(lab: NamespacesLab, node: string, alarm: string, isRaised = true): Promise<unknown> {
-  return waitUpToAMinute(`${node} ${isRaised ? 'raises' : 'clears'} ${alarm}`, async () => {
+  return waitUntil(`${node} ${isRaised ? 'raises' : 'clears'} ${alarm}`, async () => {
     const status = await lab.status(node).catch(() => null);
     return status?.alarms.some(({ what }) => what === alarm) === isRaised;
   });
@@ -135,7 +135,7 @@ test.skipIf(reason)(
     await isMember('alpha', true);
     expect(await runsDraft('alpha')).toBe(false);
     await restartAlone([]);
-    await waitUpToAMinute('alpha runs the file', () => runsDraft('alpha').catch(() => false));
+    await waitUntil('alpha runs the file', () => runsDraft('alpha').catch(() => false));
   },
 );
 
@@ -144,10 +144,7 @@ test.skipIf(reason)(
   { tags: 'release' },
   async () => {
     const { lab, path } = await startCluster({ arbiter: { disk: '/dev/shared' }, startWait: '200ms' });
-    await waitUpToAMinute(
-      'the arbiter votes',
-      async () => (await lab.status('alpha'))?.membership?.voters.length === 3,
-    );
+    await waitUntil('the arbiter votes', async () => (await lab.status('alpha'))?.membership?.voters.length === 3);
     await lab.injectFault({ fault: 'power-off', node: 'beta' });
     await waitForAlarm(lab, 'alpha', 'node-lost');
     writeFileSync(path('alpha'), readFileSync(path('alpha'), 'utf8').replace('10.77.0.100', '10.77.0.101'));
@@ -160,7 +157,7 @@ test.skipIf(reason)(
       stderr: expect.stringContaining('lacks revision 2') as string,
     });
     expect(await lab.runCommand('beta', ['apply', '--local'])).toMatchObject({ code: 0 });
-    await waitUpToAMinute('beta runs revision 3', async () => {
+    await waitUntil('beta runs revision 3', async () => {
       const file = (await lab.status('beta').catch(() => null))?.file;
       return file?.number === 3 && file.state === 'settled';
     });

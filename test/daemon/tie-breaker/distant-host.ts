@@ -1,6 +1,5 @@
 /** A tie-breaker's host in its own subnet, behind a router and a link that delays every packet. */
-import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync, chmodSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chownSync, mkdirSync, rmSync, writeFileSync, chmodSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { compileProber, NetworkProbeProcess } from '../../../drivers/namespaces/prober.js';
 import {
@@ -11,6 +10,7 @@ import {
   setSysctls,
 } from '../../../drivers/namespaces/shell.js';
 import { Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 export const TIE_BREAKER_ADDRESS = '10.99.0.9';
 export const NOBODY = 65534;
@@ -22,7 +22,7 @@ exec setpriv --reuid ${NOBODY} --regid ${NOBODY} --clear-groups env -i HOME=home
 
 export class DistantHost {
   readonly #space = new Namespace('tie', 'far');
-  readonly #folder = mkdtempSync(join(tmpdir(), 'baton-tie-breaker-'));
+  readonly #folder = createTempDirectory('tie-breaker');
   /** The relay in this namespace holds each frame back on its way between the router and the host. */
   readonly #line = new Namespace('tie', 'line');
   #relay: NetworkProbeProcess | null = null;
@@ -100,6 +100,6 @@ export class DistantHost {
     await Promise.all([this.kill(), this.#relay?.stop()]);
     this.#space.remove();
     this.#line.remove();
-    rmSync(this.#folder, { recursive: true, force: true });
+    removeDirectory(this.#folder);
   }
 }

@@ -1,20 +1,20 @@
 /** Starts `baton arbiter serve` as the service does. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { getPriority, tmpdir } from 'node:os';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { serializeCredentials } from '../../../src/config/tie-breaker-credentials.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const BATON = fileURLToPath(new URL('../../../bin/baton.js', import.meta.url));
 const HOST = '127.0.0.1';
 
 it('the tie-breaker explains a port in use, locks its code, never lowers its priority, and stops on SIGTERM', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-serve-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('serve');
   const other = createServer();
   await once(other.listen(0, HOST), 'listening');
   const { port } = other.address() as AddressInfo;

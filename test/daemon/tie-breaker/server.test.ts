@@ -1,9 +1,8 @@
 /** Tests the tie-breaker together with its client, on loopback. A relay between them can hold, drop or replace frames. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { TieBreakerArbiter } from '../../../drivers/arbiter/tie-breaker/client.js';
@@ -32,6 +31,7 @@ import {
   prepareTieBreakerForNewKey,
 } from '../../../src/host/quorum/tie-breaker-readiness.js';
 import { sampleArbiterRecord } from '../../drivers/arbiter/sample-record.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const [OLD, NEW] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
 const HOST = '127.0.0.1';
@@ -56,7 +56,7 @@ async function stop(): Promise<void> {
 }
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-tie-breaker-'));
+  folder = createTempDirectory('tie-breaker');
   [port, logged, cleanUps] = [0, [], []];
   await restart();
 });
@@ -64,7 +64,7 @@ beforeEach(async () => {
 afterEach(async () => {
   for (const cleanUp of cleanUps) cleanUp();
   await stop();
-  rmSync(folder, { recursive: true, force: true });
+  removeDirectory(folder);
 });
 
 function client({ keys = [OLD], cluster = 'shop', at = port } = {}): TieBreakerArbiter {

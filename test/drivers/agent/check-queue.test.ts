@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { HealthCheckResultInput } from '../../../drivers/agent/agent-port.js';
 import { CheckQueue } from '../../../drivers/agent/check-queue.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 function start(checks: CheckTarget[]) {
   const results: HealthCheckResultInput[] = [];
@@ -16,8 +16,7 @@ function start(checks: CheckTarget[]) {
 }
 
 test('each of 600 file checks gets its own result, including one that needs an explanation', async () => {
-  const folder = mkdtempSync(`${tmpdir()}/baton-checks-`);
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('checks');
   symlinkSync('nowhere', `${folder}/link`);
   const kinds: [string, boolean, string][] = [
     [folder, true, ''],

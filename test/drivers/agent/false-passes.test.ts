@@ -1,7 +1,6 @@
 /** Situations in which a check could pass although the service does not work. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import type { HealthCheckResultInput, RunHealthCheckAction } from '../../../drivers/agent/agent-port.js';
@@ -13,13 +12,14 @@ import {
 import { CommandLauncherClient } from '../../../drivers/agent/launcher.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const PATIENCE = { timeout: 20_000, interval: 20 };
-const folder = mkdtempSync(join(tmpdir(), 'baton-checks-'));
+const folder = createTempDirectory('checks');
 const groups: ChildProcess[] = [];
 afterAll(() => {
   for (const { pid } of groups) process.kill(-pid!, 'SIGKILL');
-  rmSync(folder, { recursive: true });
+  removeDirectory(folder);
 });
 
 const actionOf = (check: CheckTarget): RunHealthCheckAction => ({

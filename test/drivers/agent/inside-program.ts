@@ -1,6 +1,7 @@
 /** A folder of root-owned test programs. It is below /run, because nothing below /tmp is trusted. */
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 export interface Programs {
   folder: string;
@@ -10,7 +11,7 @@ export interface Programs {
 
 export function programs(): Programs {
   mkdirSync('/run', { recursive: true });
-  const folder = mkdtempSync(`/run/bt-agent-${process.pid}-`);
+  const folder = createTempDirectory(`agent-${process.pid}`, '/run');
   chmodSync(folder, 0o755);
   return {
     folder,
@@ -19,6 +20,6 @@ export function programs(): Programs {
       writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
       return path;
     },
-    remove: () => rmSync(folder, { recursive: true, force: true }),
+    remove: () => removeDirectory(folder),
   };
 }

@@ -1,11 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { whyInterfaceCheckFails } from '../../../drivers/agent/interface-check.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const sysfs = mkdtempSync(join(tmpdir(), 'baton-sysfs-'));
-afterAll(() => rmSync(sysfs, { recursive: true }));
+const sysfs = directoryForSuite('sysfs');
 
 test.each([
   ['0x1003', 'up', null],

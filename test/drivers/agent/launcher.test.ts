@@ -1,20 +1,12 @@
 /** Tests commands that run through a real launcher, started here without systemd, and commands that run as other users. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { CommandLauncherClient } from '../../../drivers/agent/launcher.js';
 import { runCommandInSandbox, runConfiguredCommand, type RunOptions } from '../../../drivers/agent/run-once.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
+import { createTempDirectory } from '../../kit/directory.js';
 import { programs, type Programs } from './inside-program.js';
 
 const PATIENCE = { timeout: 20_000, interval: 20 };
@@ -23,7 +15,7 @@ describe.skipIf(process.getuid?.() !== 0)('the launcher (needs root)', () => {
   let made: Programs;
   const started: ChildProcess[] = [];
   const launcher = new CommandLauncherClient(() => {
-    const folder = mkdtempSync(join(made.folder, 'launcher-'));
+    const folder = createTempDirectory('launcher', made.folder);
     started.push(spawn(keeperExecutablePath(), ['--launcher', folder], { stdio: 'ignore' }));
     return Promise.resolve(folder);
   });

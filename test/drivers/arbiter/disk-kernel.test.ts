@@ -4,7 +4,6 @@
  */
 import {
   closeSync,
-  mkdtempSync,
   openSync,
   readFileSync,
   rmSync,
@@ -13,7 +12,6 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ArbiterDiskSet } from '../../../drivers/arbiter/disk/disks.js';
@@ -34,6 +32,7 @@ import {
   initializeArbiterDisks,
   type ArbiterDiskSpec,
 } from '../../../drivers/arbiter/disk/preparation.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { supportsDirectIo } from './direct-io.js';
 import type {
   ArbiterAnswer,
@@ -184,12 +183,12 @@ describe.skipIf(!supportsDirectIo)(
     let paths: string[];
     const open: ArbiterDiskSet[] = [];
     beforeEach(() => {
-      folder = mkdtempSync(join(tmpdir(), 'baton-disk-'));
+      folder = createTempDirectory('disk');
       paths = ['one', 'two'].map((name) => join(folder, name));
     });
     afterEach(() => {
       for (const disks of open.splice(0)) disks.close();
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     });
     const reach = (
       node: string,

@@ -1,12 +1,12 @@
 /** Tests the channel to the disk I/O process: responses by the deadline, key rotation, and a disk that hangs. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import { initializeArbiterDisks } from '../../../drivers/arbiter/disk/preparation.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 import { supportsDirectIo } from './direct-io.js';
 import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
@@ -17,9 +17,8 @@ const hex = (byte: string): string => byte.repeat(32);
 describe.skipIf(!supportsDirectIo)("the disk arbiter's I/O process", { timeout: 120_000 }, () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-line-'));
+    folder = directoryForTest('line');
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const keyFile = (...keys: string[]): void => {
     const path = join(folder, 'key');

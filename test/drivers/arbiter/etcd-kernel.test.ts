@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createPlainServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { asRoot, Namespace } from '../linux/inside.js';
 import { sampleArbiterRecord } from './sample-record.js';
 
@@ -20,11 +18,11 @@ describe.skipIf(!asRoot || !hasAll)(
     let folder: string;
     beforeAll(() => {
       ns = new Namespace('etcd', 'a');
-      folder = mkdtempSync(join(tmpdir(), 'baton-etcd-'));
+      folder = createTempDirectory('etcd');
     });
     afterAll(() => {
       ns.remove();
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     });
     const call = (name: string): Promise<Record<string, unknown>> => ns.call(module, name, folder);
 

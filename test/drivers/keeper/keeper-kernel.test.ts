@@ -1,13 +1,13 @@
 /** Tests the real baton-keeper with real scripts that misbehave. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { KeeperClient } from '../../../drivers/keeper/keeper.js';
 import { writeProgramRunRecord } from '../../../drivers/keeper/records.js';
 import type { RunProgramAction } from '../../../src/core/action.js';
 import type { KeeperInput, ProgramRun } from '../../../src/core/input.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { asRoot } from '../linux/inside.js';
 import { whySharedDiskUnavailable } from '../../bench/shared-disk.js';
 
@@ -66,14 +66,14 @@ const processes = (file: 'environ' | 'cmdline'): string[] =>
   readdirSync('/proc').filter((pid) => read(pid, file).includes(runDir));
 
 beforeEach(() => {
-  runDir = mkdtempSync(join(tmpdir(), 'baton-keeper-'));
+  runDir = createTempDirectory('keeper');
 });
 afterEach(async () => {
   keeper.close();
   for (const pid of processes('environ')) process.kill(Number(pid), 'SIGKILL');
   // The keeper exits by itself when it has nothing left to supervise.
   await vi.waitFor(() => expect(processes('cmdline')).toEqual([]), WAIT_OPTIONS);
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
 });
 
 describe('a command run by the keeper', () => {

@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WakeLatenessStats } from '../../../drivers/linux/runtime/wake-timer.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import type * as cases from './inside/driver.js';
 import { asRoot, Namespace } from './inside.js';
 
@@ -83,8 +81,8 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
   });
 
   it('the Linux driver performs storage, arbiter and firewall actions, delivers `started` first, and delays `exit` until the firewall is updated', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-driver-'));
-    const got = await call('voting', folder).finally(() => rmSync(folder, { recursive: true }));
+    const folder = createTempDirectory('driver');
+    const got = await call('voting', folder).finally(() => removeDirectory(folder));
     expect(got.first).toEqual(['started', 'gate-lost']);
     expect(got.came).toEqual([
       { kind: 'persisted', id: 5 },

@@ -7,10 +7,10 @@
  * The function runs in a separate process in the namespace. Its arguments and return value are passed as JSON.
  */
 import { execFileSync, spawn } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
 import { release } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
+import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 
 /** Whether the tests run as root with permission to create namespaces. */
 export const asRoot = canCreateNamespaces();
@@ -29,9 +29,8 @@ export class Namespace {
 
   /** Creates the namespace `bt-<test>-<pid>-<which>`, after removing namespaces left by killed runs of the same test. */
   constructor(test: string, which: string) {
-    removeStaleNamespaces(test);
     this.name = `bt-${test}-${process.pid}-${which}`;
-    ip('netns', 'add', this.name);
+    addNamespace(this.name);
     this.ip('link set lo up');
   }
 
@@ -75,36 +74,10 @@ export class Namespace {
 
   /** Deletes the namespace. Throws if it still exists afterward. */
   remove(): void {
-    try {
-      ip('netns', 'del', this.name);
-    } catch (error) {
-      if (existsSync(`/run/netns/${this.name}`)) throw error;
-    }
+    deleteNamespace(this.name);
   }
 }
 
 function ip(...args: string[]): string {
   return execFileSync('ip', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
-}
-
-const isAlive = (pid: number): boolean => {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch {
-    return false;
-  }
-};
-
-function removeStaleNamespaces(test: string): void {
-  let names: string[];
-  try {
-    names = readdirSync('/run/netns');
-  } catch {
-    return;
-  }
-  for (const name of names) {
-    const pid = new RegExp(`^bt-${test}-(\\d+)-`).exec(name)?.[1];
-    if (pid !== undefined && !isAlive(Number(pid))) ip('netns', 'del', name);
-  }
 }

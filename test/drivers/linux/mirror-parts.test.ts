@@ -1,6 +1,5 @@
 /** Tests the components of the kernel state mirror without a kernel. */
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Neighbour, Route } from '../../../src/core/input.js';
@@ -10,6 +9,7 @@ import { parseMulticastGroups } from '../../../drivers/linux/host-network/multic
 import { NeighborCache } from '../../../drivers/linux/host-network/neighbour-view.js';
 import { readRunDirectoryFiles, writeRunDirectoryFiles } from '../../../drivers/linux/storage/run-directory.js';
 import { isWritableSysctl } from '../../../drivers/linux/host-network/sysctl.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const link = (ifindex: number, name: string, more: Partial<Link> = {}): Link => ({
   ifindex,
@@ -144,7 +144,7 @@ describe('multicast groups', () => {
 
 describe('records in the run directory', () => {
   it('run directory records are replaced atomically and readable only by root, and a damaged record is read as absent', () => {
-    const dir = mkdtempSync(join(tmpdir(), 'bt-run-'));
+    const dir = createTempDirectory('run');
     try {
       expect(readRunDirectoryFiles(dir)).toBeNull();
       writeFileSync(join(dir, 'switch.json.new'), 'left by a killed one');
@@ -158,7 +158,7 @@ describe('records in the run directory', () => {
       expect(readRunDirectoryFiles(dir)).toEqual({ switch: { steps: [1] }, ledger: null });
       expect(() => writeRunDirectoryFiles(join(dir, 'absent'), { switch: 1 })).toThrow(/ENOENT/);
     } finally {
-      rmSync(dir, { recursive: true });
+      removeDirectory(dir);
     }
   });
 });

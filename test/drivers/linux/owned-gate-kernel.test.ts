@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { asRoot, isKernelBefore, Namespace } from './inside.js';
 import { NamespaceProcess } from './process.js';
@@ -87,7 +87,7 @@ describe.skipIf(!asRoot)('the ownership of the gate (needs root)', { timeout: 18
   });
 
   it('a ruleset that is saved after batond has stopped loads again', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-owned-gate-'));
+    const folder = createTempDirectory('owned-gate');
     const at = (name: string): string => join(folder, name);
     writeFileSync(at('key'), randomBytes(32).toString('hex'), { mode: 0o600 });
     writeFileSync(
@@ -107,7 +107,7 @@ packages: { web: { nodes: [alpha], resources: [{ address: ${VIP}, net: public }]
     } finally {
       daemon.kill();
       await exited;
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     }
     expect(ns.run('nft', 'list', 'tables')).toContain('table inet baton');
     expect(saveAndLoad()).toBe('');

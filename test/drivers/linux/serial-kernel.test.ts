@@ -3,8 +3,6 @@
  * pseudoterminal belongs to its user.
  */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -13,6 +11,8 @@ import { type SerialDeviceError, openSerialDevice } from '../../../drivers/linux
 import { SerialLine } from '../../../drivers/linux/serial/line.js';
 import type { SerialThreadEvent } from '../../../drivers/linux/serial/serial-port.js';
 import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { waitUntil } from '../../kit/wait.js';
 
 let folder: string;
 let wire: EmulatedSerialLine;
@@ -42,20 +42,18 @@ function end(node: string): End {
 const send = ({ line }: End, text: string): void => line.send(encodeSerialFrame(Buffer.from(text)));
 
 async function until(holds: () => boolean): Promise<void> {
-  const deadline = Date.now() + 20_000;
-  while (!holds() && Date.now() < deadline) await sleep(10);
-  expect(holds()).toBe(true);
+  await waitUntil(String(holds), holds, { withinMs: 20_000, everyMs: 10 });
 }
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'baton-serial-'));
+  folder = createTempDirectory('serial');
   wire = await EmulatedSerialLine.open(['alpha', 'beta'], ['alpha', 'beta'].map(device), 115_200);
 }, 60_000);
 
 afterEach(async () => {
   for (const line of opened.splice(0)) line.close();
   await wire.stop();
-  rmSync(folder, { recursive: true, force: true });
+  removeDirectory(folder);
 });
 
 describe('a serial heartbeat line', () => {

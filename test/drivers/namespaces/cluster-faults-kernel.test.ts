@@ -4,6 +4,7 @@ import { labDirectory } from '../../../drivers/namespaces/names.js';
 import { runUnchecked, runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { waitUntil } from '../../kit/wait.js';
 import { asRoot } from '../linux/inside.js';
 
 const FLOATING = ['10.77.0.100', 'fd77::100'];
@@ -50,11 +51,7 @@ function scenario(topology: Record<string, unknown> = {}, steps: Record<string, 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function until(what: () => boolean | Promise<boolean>, withinMs = 10_000): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  while (!(await what())) {
-    if (performance.now() > deadline) throw new Error(`did not come true within ${withinMs} ms: ${what.toString()}`);
-    await pause(10);
-  }
+  await waitUntil(String(what), what, { withinMs, everyMs: 10 });
 }
 
 describe.skipIf(!asRoot)('cluster faults in the network namespace lab (needs root)', () => {

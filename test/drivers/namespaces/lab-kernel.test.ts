@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { runUnchecked, runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { waitUntil } from '../../kit/wait.js';
 import { asRoot } from '../linux/inside.js';
 
 /** Returns a scenario in which no daemon runs and the client probes the addresses of alpha. */
@@ -40,11 +41,7 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 
 /** Waits until a condition becomes true, and throws after `withinMs`. */
 async function until(what: () => boolean | Promise<boolean>, withinMs = 5000): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  while (!(await what())) {
-    if (performance.now() > deadline) throw new Error(`did not come true within ${withinMs} ms: ${what.toString()}`);
-    await pause(10);
-  }
+  await waitUntil(String(what), what, { withinMs, everyMs: 10 });
 }
 
 function namespacesWith(prefix: string): string[] {

@@ -9,7 +9,7 @@ import {
   nextLabNamePrefix,
   removeNamespace,
 } from '../../../drivers/namespaces/names.js';
-import { runOrThrow } from '../../../drivers/namespaces/shell.js';
+import { addNamespace } from '../../kit/namespace.js';
 import { asRoot } from '../linux/inside.js';
 
 /** Returns a process ID that is not in use. */
@@ -55,7 +55,7 @@ describe('namespace names of a lab', () => {
       const foreign = `bt-names-${process.pid}`;
       const own = `${nextLabNamePrefix()}-alpha`;
       try {
-        for (const name of [`${dead}-alpha`, foreign, own]) await runOrThrow('ip', ['netns', 'add', name]);
+        for (const name of [`${dead}-alpha`, foreign, own]) addNamespace(name);
         mkdirSync(labDirectory(dead));
         const sleeper = spawn('ip', ['netns', 'exec', `${dead}-alpha`, 'sleep', '60']);
         const ended = once(sleeper, 'close');

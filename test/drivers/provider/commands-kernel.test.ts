@@ -1,5 +1,5 @@
 /** Runs the shipped provider commands with the real CLIs, against local APIs in a namespace that has no route out. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
 import { BackgroundProcess, loadNftRules, runUnchecked } from '../../../drivers/namespaces/shell.js';
@@ -9,6 +9,7 @@ import {
   type ProviderAnswer,
   type ProviderCommand,
 } from '../../../src/core/io/provider-command.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { asRoot, Namespace } from '../linux/inside.js';
 import { FakeHetznerApi, HETZNER_TOKEN, UNKNOWN_SERVER } from './hetzner-api.js';
 import { findMoto } from './moto.js';
@@ -72,11 +73,11 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
 
   beforeAll(() => {
     namespace = new Namespace('provider', 'api');
-    folder = mkdtempSync('/var/lib/baton-provider-');
+    folder = createTempDirectory('provider', '/var/lib');
   });
   afterAll(() => {
     namespace.remove();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   describe.skipIf(!existsSync('/usr/bin/hcloud'))('for Hetzner Cloud (needs hcloud-cli)', () => {

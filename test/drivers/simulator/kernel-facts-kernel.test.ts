@@ -14,8 +14,8 @@ import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Route } from '../../../src/core/input.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
+import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';
-import { createScratchNamespace, removeScratchNamespace, scratchNamespaceName } from './scratch-namespace.js';
 import { asRoot, isKernelBefore } from '../linux/inside.js';
 
 interface Outcome {
@@ -89,7 +89,7 @@ function isCompared(route: Route): boolean {
   return route.table !== 255 && route.type === 1 && !/^(fe80|ff00)::/.test(route.destination);
 }
 
-const NAMESPACE = scratchNamespaceName('facts');
+const NAMESPACE = `bt-facts-${process.pid}`;
 const ERRNOS: [RegExp, Errno][] = [
   [/File exists|already assigned/, 'EEXIST'],
   [/Cannot assign requested address|ddress not found/i, 'EADDRNOTAVAIL'],
@@ -112,7 +112,8 @@ function must(words: string): void {
 }
 
 function onThisKernel(does: string[]): Outcome {
-  createScratchNamespace('facts');
+  deleteNamespace(NAMESPACE);
+  addNamespace(NAMESPACE);
   for (const n of [0, 1]) {
     must(`-n ${NAMESPACE} link add eth${n} type veth peer name p${n}`);
     must(`-n ${NAMESPACE} link set p${n} up`);
@@ -211,7 +212,7 @@ const worlds = [
 
 describe.each(worlds)('address and route behavior of $world', ({ play, skip }) => {
   afterAll(() => {
-    if (!skip) removeScratchNamespace('facts');
+    if (!skip) deleteNamespace(NAMESPACE);
   });
 
   test.skipIf(skip).each(KERNEL_BEHAVIORS)('the simulated kernel and the real kernel agree that $name', (fact) => {

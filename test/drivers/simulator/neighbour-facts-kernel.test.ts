@@ -20,7 +20,7 @@ import {
 import { encodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
 import { BROADCAST_MAC, MAC_ZERO } from '../../../src/core/wire/mac.js';
 import { encodeNdp, neighborSolicitationFrame, unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
-import { createScratchNamespace, removeScratchNamespace, scratchNamespaceName } from './scratch-namespace.js';
+import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { asRoot } from '../linux/inside.js';
 
 const SELF = { mac: '02:00:00:00:00:fe', four: '10.77.0.254', six: 'fd77::fe' };
@@ -172,14 +172,15 @@ function destinationOf(bytes: Uint8Array): string {
   return Array.from(bytes.subarray(0, 6), (octet) => octet.toString(16).padStart(2, '0')).join(':');
 }
 
-const NAMESPACE = scratchNamespaceName('neigh');
+const NAMESPACE = `bt-neigh-${process.pid}`;
 
 function ip(words: string): string {
   return execFileSync('ip', ['-n', NAMESPACE, ...words.split(' ')], { encoding: 'utf8' });
 }
 
 function setUpNamespace(): void {
-  createScratchNamespace('neigh');
+  deleteNamespace(NAMESPACE);
+  addNamespace(NAMESPACE);
   ip('link add eth0 type veth peer name p0');
   ip(`link set eth0 address ${SELF.mac} up`);
   ip('link set p0 up');
@@ -246,7 +247,7 @@ describe('the neighbor cache of the simulated kernel', () => {
 
 describe.skipIf(!asRoot)('the neighbor cache of the running kernel (needs root)', () => {
   beforeAll(setUpNamespace);
-  afterAll(() => removeScratchNamespace('neigh'));
+  afterAll(() => deleteNamespace(NAMESPACE));
 
   test.each(FACTS)("in the kernel's neighbor cache, $name", async (fact) => {
     expect(await onThisKernel(fact)).toEqual(fact.then);

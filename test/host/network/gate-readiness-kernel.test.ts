@@ -1,11 +1,11 @@
 /** Tests how `baton check --host` tries the gate's rules on the running kernel. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { findingsOfGateTrial } from '../../../src/host/network/gate-readiness.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 describe.skipIf(!asRoot)("the trial of the gate's rules (needs root)", () => {
   test.each([
@@ -13,11 +13,11 @@ describe.skipIf(!asRoot)("the trial of the gate's rules (needs root)", () => {
     ['refuses them', ['--bounding-set=-net_admin'], [{ what: 'gate-refused', severity: 'error' }]],
     ['allows no namespace', ['--bounding-set=-sys_admin'], [{ what: 'gate-untried', severity: 'note' }]],
   ])("reports a kernel that %s, and leaves the host's rules alone", (_, limits, findings) => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-gate-trial-'));
+    const folder = createTempDirectory('gate-trial');
     const host = new Namespace('trial', 'host');
     onTestFinished(() => {
       host.remove();
-      rmSync(folder, { recursive: true });
+      removeDirectory(folder);
     });
     const [file, key] = [join(folder, 'cluster.yaml'), join(folder, 'key')];
     const node = (n: number): object => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } });

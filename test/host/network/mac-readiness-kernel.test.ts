@@ -8,6 +8,7 @@ import {
   type MacChangeSupportFinding,
   type IpCommandRunner,
 } from '../../../src/host/network/mac-readiness.js';
+import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 
 const MAC = '02:00:00:00:00:07';
 
@@ -71,11 +72,11 @@ describe.runIf(process.geteuid?.() === 0)('on this kernel (needs root)', () => {
   const within: IpCommandRunner = (words) => promisify(execFile)('ip', ['-n', namespace, ...words]);
 
   beforeEach(() => {
-    execFileSync('ip', ['netns', 'add', namespace]);
+    addNamespace(namespace);
     ip('link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'far0');
     ip('address', 'add', '10.77.0.1/24', 'dev', 'eth0');
   });
-  afterEach(() => execFileSync('ip', ['netns', 'del', namespace]));
+  afterEach(() => deleteNamespace(namespace));
 
   test.each([true, false])('an ifb device is reported as unable to change its MAC (up: %s)', async (up) => {
     ip('link', 'add', 'eth1', 'type', 'ifb');

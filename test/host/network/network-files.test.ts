@@ -1,11 +1,11 @@
 /** Tests the detection of floating addresses in the files of Debian's four network configuration tools. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { parseHostNics } from '../../../src/host/host.js';
 import { checkNetworkConfigFiles } from '../../../src/host/network/network-files.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const cluster = parseCluster(`cluster: shop
 key: /k
@@ -16,9 +16,8 @@ packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: publ
 
 let etc: string;
 beforeEach(() => {
-  etc = mkdtempSync(join(tmpdir(), 'baton-etc-'));
+  etc = directoryForTest('etc');
 });
-afterEach(() => rmSync(etc, { recursive: true }));
 
 test.each<[string, string, string, number | null]>([
   ['ifupdown', 'network/interfaces', 'iface eth0 inet static\n  address 10.77.0.100\n', 2],

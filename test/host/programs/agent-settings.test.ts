@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { checkAgentSettings } from '../../../src/host/programs/agent-settings.js';
 import { ocfAgentResource, storageConfigText } from '../../config/storage-file.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 /** The contents of a host's files. `MASKED` is a link to /dev/null, and null is an absent file. */
 type Files = Record<string, string | null>;
@@ -13,8 +13,7 @@ const MASKED = 'masked';
 const ENABLED = 'etc/systemd/system/multi-user.target.wants';
 
 function fixesFor(resource: string, files: Files, lvmOutput: string | null = null): string[] {
-  const root = mkdtempSync(join(tmpdir(), 'baton-host-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = directoryForTest('host');
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     if (text === MASKED) symlinkSync('/dev/null', join(root, name));

@@ -1,7 +1,7 @@
 /** How `check --host` judges the real agents of Debian's resource-agents package, and agents derived from the sample. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
 import { parseMetadata } from '../../../drivers/agent/metadata.js';
 import type { Package, PackageProgram } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
@@ -10,6 +10,7 @@ import { checkOcfResource, checkOcfTimeouts } from '../../../src/host/programs/o
 import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../../config/storage-file.js';
 import { asRoot } from '../../drivers/linux/inside.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const AGENTS = '/usr/lib/ocf/resource.d/heartbeat';
 const SAMPLE = readFileSync('docs/samples/agent', 'utf8');
@@ -83,8 +84,7 @@ describe.skipIf(!asRoot || !existsSync(AGENTS))("Debian's agents (needs root and
 describe.skipIf(!asRoot)('OCF agent validation (needs root)', () => {
   async function findings(script: string, resource: string): Promise<string> {
     // Agents must be in a folder that only root can change.
-    const folder = mkdtempSync('/run/baton-agent-');
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('agent', '/run');
     chmodSync(folder, 0o755);
     writeFileSync(`${folder}/agent`, script, { mode: 0o755 });
     const pkg = packageOf(resource);
@@ -109,8 +109,7 @@ describe.skipIf(!asRoot)('OCF agent validation (needs root)', () => {
   });
 
   test('an agent is validated only where the file system with its data is mounted', async () => {
-    const mountPoint = mkdtempSync('/run/baton-mount-');
-    onTestFinished(() => rmSync(mountPoint, { recursive: true }));
+    const mountPoint = directoryForTest('mount', '/run');
     const script = SAMPLE.replace('validate-all) validate', () => 'validate-all) echo "no data"; exit 5');
     const resource = ocfAgentResource('mysql', `datadir: ${mountPoint}/data, command: /bin/true`);
     const withDatadir = script.replace('<parameters>', '<parameters><parameter name="datadir"></parameter>');

@@ -1,14 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Arbiter, Cluster } from '../../../src/config/cluster.js';
 import { checkArbiterCertificates, checkLoopbackArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const cluster = (arbiter: Arbiter, packages = [{ name: 'web' }]): Cluster =>
   ({ packages, quorum: { arbiter, onArbiterLoss: 'keep', startWaitMs: 0 } }) as unknown as Cluster;
 const disk: Arbiter = { kind: 'disk', paths: ['/dev/none'] };
-const folder = mkdtempSync(join(tmpdir(), 'baton-certificate-'));
+const folder = directoryForSuite('certificate');
 const pem = join(folder, 'until-2126.pem');
 writeFileSync(
   pem,
@@ -24,7 +24,6 @@ RAIgfCyu3EG8Ik5Jo/gPLepw45KGQ5CGIUGE4811eipq9ZM=
 -----END CERTIFICATE-----
 `,
 );
-afterAll(() => rmSync(folder, { recursive: true }));
 
 describe('arbiter readiness', () => {
   it.each<[string, Cluster]>([

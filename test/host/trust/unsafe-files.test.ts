@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { checkConfigText } from '../../../src/daemon/startup/config-text-check.js';
 import { findCommandScripts } from '../../../src/host/trust/command-scripts.js';
@@ -10,11 +10,11 @@ import {
   describeUnsafeFile,
 } from '../../../src/host/trust/unsafe-files.js';
 import { TWO_NODE_CONFIG } from '../../config/two-nodes.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 /** Creates the file `d/f` below the sticky /tmp, and then runs the shell code beside `d`. */
 function prepare(code = ''): string {
-  const folder = mkdtempSync('/tmp/baton-trust-');
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = directoryForTest('trust', '/tmp');
   execFileSync('/bin/sh', ['-ec', `umask 022; mkdir d; touch d/f; ${code}`], { cwd: folder });
   return `${folder}/d/f`;
 }

@@ -3,11 +3,11 @@
  * that version before the suite starts. If the download fails, the test is skipped.
  */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { MutantBuilder } from '../../mutants/build.js';
 import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
 import { downloadOtherNode, OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
@@ -18,7 +18,7 @@ const SEEDS = repetitions(5);
 const HOUR_MS = 3_600_000;
 
 const builder = new MutantBuilder();
-const folder = mkdtempSync(join(tmpdir(), 'baton-determinism-'));
+const folder = createTempDirectory('determinism');
 const explorer = join(folder, 'explorer.mjs');
 
 beforeAll(async () => {
@@ -27,7 +27,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await builder.end();
-  rmSync(folder, { recursive: true });
+  removeDirectory(folder);
 });
 
 async function hashesBy(node: string): Promise<string[]> {

@@ -2,15 +2,15 @@
  * Opens HTML reports in Debian's chromium and checks for console errors, network requests, readable text, overflow and
  * axe violations. The tests are skipped if the package chromium is not installed.
  */
-import { accessSync, constants, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
 import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 import { sampleReplayReport } from './sample-replay-report.js';
 
@@ -46,7 +46,7 @@ describe.skipIf(program === undefined)(
     let replayUrl: string;
 
     beforeAll(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'baton-picture-'));
+      folder = createTempDirectory('picture');
       const path = join(folder, 'drill.html');
       writeFileSync(path, renderScenarioReport(sampleRunReport()));
       address = pathToFileURL(path).href;
@@ -62,7 +62,7 @@ describe.skipIf(program === undefined)(
 
     afterAll(async () => {
       await browser?.close();
-      rmSync(folder, { recursive: true, force: true });
+      removeDirectory(folder);
     });
 
     async function opened(

@@ -1,9 +1,8 @@
 /** A replay of recordings from earlier releases must show what was recorded, and nothing else. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { noColors } from '../../../src/render/text/colors.js';
 import { replayVerdictText } from '../../../src/cli/output/replay-text.js';
 import type { RecordedInput } from '../../../src/core/io/recording.js';
@@ -11,9 +10,9 @@ import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js
 import { eventsAgree } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-releases-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = directoryForSuite('releases');
 
 const SAMPLES = ['recorded-by-0.1.0', 'recorded-by-0.2.0', 'recorded-by-0.3.0'].flatMap((release) =>
   readdirSync(new URL(release, import.meta.url)).map((name) => `${release}/${name}`),

@@ -2,11 +2,10 @@
  * Tests recordings from baton 0.1.0 that begin in the middle of a run, each at a moment when a kernel request was still
  * unanswered.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { eventsFromActions, RecordingPlayer } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
@@ -14,9 +13,9 @@ import type { Input, ProgramRun } from '../../../src/core/input.js';
 import { interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 import { migrateRecordedInput } from '../../../src/simulation/replay/earlier-state.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-earlier-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = directoryForSuite('earlier');
 
 function unpacked(name: string): string {
   const path = join(folder, `${name}.jsonl`);

@@ -4,8 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -14,6 +13,7 @@ import type { RecordedInput } from '../../../src/core/io/recording.js';
 import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { buildRelease, RELEASES, shippedScenarios, whyReleasesUnavailable, type Release } from '../../release.js';
 import { repetitions } from '../../repetitions.js';
 import { SEED } from '../../seed.js';
@@ -48,13 +48,13 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
 
   // One process records the whole sample, because loading and optimizing the simulator takes longer than a scenario.
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-released-'));
+    folder = createTempDirectory('released');
     for (const { file, text } of sample) writeFileSync(join(folder, file), text);
     const files = sample.map(({ file }) => join(folder, file));
     const baton = release === null ? 'bin/baton.js' : buildRelease(release);
     await promisify(execFile)(process.execPath, [baton, 'scenario', 'run', ...files, '--quiet', '--record', folder]);
   }, RECORDING_TIMEOUT_MS);
-  afterAll(() => rmSync(folder, { recursive: true }));
+  afterAll(() => removeDirectory(folder));
 
   for (const { name, always } of sample)
     test(`${name} replays`, async () => {

@@ -2,17 +2,16 @@
  * Records all real daemons in a scenario run on this kernel, and checks that they make the same decisions when replayed
  * together.
  */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-replay-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = directoryForSuite('replay');
 
 const reason = kernelLabUnavailableReason();
 

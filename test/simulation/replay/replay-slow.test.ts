@@ -2,10 +2,9 @@
  * Tests recordings of a whole simulated cluster. When merged, they must reproduce the same decisions and reveal any
  * invariant violation.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import {
   parseRecordingLine,
@@ -20,9 +19,9 @@ import { RecordingPlayer } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { INITIAL_STATE_CAUSE } from '../../../src/simulation/replay/initial-events.js';
 import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
+import { directoryForSuite } from '../../kit/scoped-directory.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-replay-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = directoryForSuite('replay');
 
 let drill: ScenarioReport;
 let files: string[] = [];

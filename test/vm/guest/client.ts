@@ -11,6 +11,7 @@ import { NetworkProbeProcess, proberExecutablePath } from '../../../drivers/name
 import { runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { AddressOwnerObserver } from '../../../drivers/namespaces/watcher.js';
 import type { LinkDetails } from '../../../src/core/reporting/link-status.js';
+import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import {
   ADDRESSES,
   advertiseSwitchPorts,
@@ -25,7 +26,7 @@ import {
 } from './cluster.js';
 
 const REPLY_WITHIN_MS = 3000;
-const CHANGE_WITHIN_MS = 30_000;
+const PATIENCE: WaitOptions = { withinMs: 30_000, everyMs: 500 };
 /** Three daemons that have just started keep the only processor busy, and are still announcing their addresses. */
 const AFTER_START_MS = 3000;
 /** The old node forwards packets for 1.5 seconds after a move, and a ping counts as lost after another second. */
@@ -52,14 +53,6 @@ export interface Observations {
   countedAddresses?: string[];
   /** The error that ended the run early, if any, and the end of each daemon's log. */
   diagnostics: string;
-}
-
-async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + CHANGE_WITHIN_MS;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`Timed out waiting until ${what}.`);
-    await sleep(500);
-  }
 }
 
 const open = (address: string): Socket => connect(SERVER_PORT, address).on('error', () => {});
@@ -96,7 +89,11 @@ async function observe<T>(
   const prober = await NetworkProbeProcess.start(proberExecutablePath(), 'client', 'client', args, (report) =>
     observer.handleReport('client', report),
   );
-  await until('a node answers', () => addresses.every((address) => observer.currentOwner(address) !== null));
+  await waitUntil(
+    'a node answers',
+    () => addresses.every((address) => observer.currentOwner(address) !== null),
+    PATIENCE,
+  );
   const before = await serversOf(addresses);
   const result = await event(observer);
   const after = await serversOf(addresses);
@@ -123,31 +120,49 @@ async function drain(): Promise<{ fresh: string[]; established: string[] }> {
   const fresh = await serversOf(ADDRESSES.drained);
   const established = await Promise.all(sockets.map(askName));
   for (const socket of sockets) socket.end();
-  await until('the drain ends', async () => !(await configuredOn('alpha', ADDRESSES.drained)).includes(true));
+  await waitUntil(
+    'the drain ends',
+    async () => !(await configuredOn('alpha', ADDRESSES.drained)).includes(true),
+    PATIENCE,
+  );
   return { fresh, established };
 }
 
 async function hang(observer: AddressOwnerObserver): Promise<{ whileHung: string[]; stillConfigured: boolean[] }> {
   const beta = DAEMONS.get('beta')!;
   beta.signal('SIGSTOP');
-  await until('a node takes over', () => ADDRESSES.plain.every((address) => observer.allOwners(address).length > 1));
+  await waitUntil(
+    'a node takes over',
+    () => ADDRESSES.plain.every((address) => observer.allOwners(address).length > 1),
+    PATIENCE,
+  );
   await sleep(500);
   const whileHung = await serversOf(ADDRESSES.plain);
   const stillConfigured = await configuredOn('beta', ADDRESSES.plain);
   beta.signal('SIGCONT');
-  await until('beta removes the addresses', async () => !(await configuredOn('beta', ADDRESSES.plain)).includes(true));
+  await waitUntil(
+    'beta removes the addresses',
+    async () => !(await configuredOn('beta', ADDRESSES.plain)).includes(true),
+    PATIENCE,
+  );
   await sleep(500);
   return { whileHung, stillConfigured };
 }
 
 async function countClients(): Promise<string[]> {
   let counted: string[] = [];
-  await until('alpha has counted clients', async () => {
-    await serversOf(ADDRESSES.plain);
-    const { ports = [] } = (await statusOfAlpha()).packages.find(({ name }) => name === 'plain')!;
-    counted = ports.filter(({ port, answered }) => port === SERVER_PORT && answered > 0).map(({ address }) => address);
-    return counted.length === ADDRESSES.plain.length;
-  });
+  await waitUntil(
+    'alpha has counted clients',
+    async () => {
+      await serversOf(ADDRESSES.plain);
+      const { ports = [] } = (await statusOfAlpha()).packages.find(({ name }) => name === 'plain')!;
+      counted = ports
+        .filter(({ port, answered }) => port === SERVER_PORT && answered > 0)
+        .map(({ address }) => address);
+      return counted.length === ADDRESSES.plain.length;
+    },
+    PATIENCE,
+  );
   return counted.sort();
 }
 
@@ -156,7 +171,7 @@ try {
   await buildNetwork();
   await startNodes();
   const all = Object.values(ADDRESSES).flat();
-  await until('alpha has the addresses', async () => !(await configuredOn('alpha', all)).includes(false));
+  await waitUntil('alpha has the addresses', async () => !(await configuredOn('alpha', all)).includes(false), PATIENCE);
   advertiseSwitchPorts();
   await sleep(AFTER_START_MS);
   observations.move = await observe(ADDRESSES.plain, move);

@@ -12,6 +12,7 @@ import { runIpBatch } from '../../../drivers/namespaces/shell.js';
 import { Control } from '../../../src/client/control.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { CHASSIS, lldpFrame, TTL_120 } from '../../core/wire/lldp-frames.js';
+import { addNamespace } from '../../kit/namespace.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const PORTS = ['eth0', 'eth1'];
@@ -49,7 +50,8 @@ function prioritizePacketProcessing(): void {
 
 export async function buildNetwork(): Promise<void> {
   prioritizePacketProcessing();
-  await runIpBatch(undefined, ['netns attach client 1', ...['switch', ...NODES].map((name) => `netns add ${name}`)]);
+  await runIpBatch(undefined, ['netns attach client 1']);
+  for (const name of ['switch', ...NODES]) addNamespace(name);
   const cable = (host: string, nic: string): string =>
     `link add name ${host}-${nic} up master lan type veth peer name ${nic} netns ${host}`;
   await runIpBatch('switch', [

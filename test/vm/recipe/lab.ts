@@ -10,14 +10,13 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { BackgroundProcess, runIpBatch } from '../../../drivers/namespaces/shell.js';
 import { DebianMachine } from '../../deb/machine.js';
 import { debianRoot } from '../../deb/root.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { fetchGuestKernel } from '../kernel.js';
 import { VmNetwork } from '../segment.js';
 import { SLOW_GUEST_TIMING } from '../timing.js';
@@ -73,7 +72,7 @@ export function labConfig(sample: string): string {
 }
 
 export class RecipeLab {
-  readonly folder = mkdtempSync(join(tmpdir(), 'baton-vm-'));
+  readonly folder = createTempDirectory('vm');
   /** The nodes that a fence agent has turned off, in order. They stay off until the test calls `powerOn`. */
   readonly fenced: string[] = [];
   readonly #hosts = new Map<string, LabHost>();
@@ -205,7 +204,7 @@ export class RecipeLab {
 
   async destroy(): Promise<void> {
     for (const cleanUp of this.#cleanUps.splice(0).reverse()) await cleanUp();
-    if (process.env['BATON_VM_KEEP'] === undefined) rmSync(this.folder, { recursive: true, force: true });
+    if (process.env['BATON_VM_KEEP'] === undefined) removeDirectory(this.folder);
     else console.log(`kept: ${this.folder}`);
   }
 }

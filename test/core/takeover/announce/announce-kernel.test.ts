@@ -6,6 +6,7 @@ import { encodeEthernet, ETHERTYPE_ARP } from '../../../../src/core/wire/etherne
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
 import { isProgramInPath } from '../../../../drivers/program.js';
 import { asRoot } from '../../../drivers/linux/inside.js';
+import { addNamespace, deleteNamespace } from '../../../kit/namespace.js';
 
 const OLD = '02:00:00:00:00:aa';
 const NEW = '02:00:00:00:00:bb';
@@ -43,8 +44,8 @@ const cannot = !asRoot || !isProgramInPath('python3');
 
 describe.skipIf(cannot)('announcements at a Linux client (needs root for namespaces, and python3)', () => {
   beforeAll(() => {
-    run('ip', 'netns', 'add', HOST);
-    run('ip', 'netns', 'add', CLIENT);
+    addNamespace(HOST);
+    addNamespace(CLIENT);
     run('ip', 'link', 'add', 'eth0', 'netns', HOST, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', CLIENT);
     run('ip', '-n', HOST, 'link', 'set', 'eth0', 'up');
     run('ip', '-n', CLIENT, 'link', 'set', 'eth0', 'up');
@@ -56,7 +57,7 @@ describe.skipIf(cannot)('announcements at a Linux client (needs root for namespa
   });
 
   afterAll(() => {
-    for (const name of [HOST, CLIENT]) spawnSync('ip', ['netns', 'del', name]);
+    for (const name of [HOST, CLIENT]) deleteNamespace(name);
   });
 
   test('a gratuitous ARP request updates a fresh neighbor entry on a Linux client', async () => {

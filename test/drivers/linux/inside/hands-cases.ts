@@ -1,7 +1,6 @@
 /** Test cases that hands-kernel.test.ts runs inside a network namespace. Each sets up what it needs and returns what happened. */
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync, readdirSync, statSync, writeFileSync, mkdtempSync, mkdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MessageChannel } from 'node:worker_threads';
@@ -10,6 +9,8 @@ import { NetlinkWorker } from '../../../../drivers/linux/host-network/netlink-wo
 import type { FromNetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { MulticastMemberships } from '../../../../drivers/linux/host-network/multicast.js';
 import { readRunDirectoryFiles } from '../../../../drivers/linux/storage/run-directory.js';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
+import { poll, waitUntil } from '../../../kit/wait.js';
 import { isKernelBefore } from '../inside.js';
 import { until } from './kernel.js';
 import { address, NetlinkWorkerBench, buildNics, ip, route, sleep, interfaceFailoverSteps } from './hands.js';
@@ -32,7 +33,7 @@ export async function firstLook() {
   ip('neigh add 10.7.0.9 lladdr 02:00:00:00:00:09 dev eth0 nud stale');
   ip('neigh add 10.7.0.10 lladdr 02:00:00:00:00:0a dev eth0 nud reachable');
   ip('neigh add 10.7.0.11 lladdr 02:00:00:00:00:0b dev eth0 nud permanent');
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   writeFileSync(join(runDir, 'switch.json'), '{"net":"public"}');
   writeFileSync(join(runDir, 'ledger.json'), '{"cut off');
   const bench = new NetlinkWorkerBench(['eth0', 'eth1', 'eth9'], ['10.7.0.9'], runDir);
@@ -114,7 +115,7 @@ export async function wholeSwitch() {
 export async function failoverWithFloatingAddress(isJoined: boolean, isRefused: boolean) {
   buildNics();
   const said: FromNetlinkWorker[] = [];
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   const worker = new NetlinkWorker({ nics: ['eth0', 'eth1'], peers: [], settings: [], runDir }, (one) =>
     said.push(one),
   );
@@ -123,17 +124,17 @@ export async function failoverWithFloatingAddress(isJoined: boolean, isRefused: 
   const failover = { ...interfaceFailoverSteps('eth0', 'eth1'), ...(isJoined && { reportWithNext: true as const }) };
   worker.handleInput({ kind: 'change-host', id: 1, ...failover });
   worker.handleInput({ kind: 'change-host', id: 2, steps: [{ do: 'add-address', nic: 'eth1', address: floating }] });
-  while (!said.some(({ kind }) => kind === 'host-observed')) await sleep(5);
-  rmSync(runDir, { recursive: true });
+  await waitUntil('the host is observed', () => said.some(({ kind }) => kind === 'host-observed'), { everyMs: 5 });
+  removeDirectory(runDir);
   return { said, addresses: addressesOf('eth1') };
 }
 
 /** Cuts the carrier of eth0 while timers never fire, and returns whether the worker reports the loss anyway. */
 export async function carrierLossWithoutTimers() {
   buildNics();
-  while (!ip('link show eth0').includes('state UP')) await sleep(10);
+  await waitUntil('eth0 is up', () => ip('link show eth0').includes('state UP'), { everyMs: 10 });
   let isReported = false;
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   const realSetTimeout = setTimeout;
   Object.assign(globalThis, { setTimeout: () => realSetTimeout(() => undefined, 60_000) });
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (said) => {
@@ -141,7 +142,7 @@ export async function carrierLossWithoutTimers() {
   });
   ip('link set p-eth0 down');
   for (let i = 0; i < 500 && !isReported; i++) await new Promise((resolve) => realSetTimeout(resolve, 10));
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
   return isReported;
 }
 
@@ -411,12 +412,12 @@ export async function otherMacs() {
 export async function overflow() {
   buildNics();
   const said: FromNetlinkWorker[] = [];
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (message) => said.push(message), 1);
   const lines = Array.from({ length: 600 }, (_, i) => `addr add 10.30.${i >> 8}.${i & 255}/32 dev eth0\n`);
   execFileSync('ip', ['-batch', '-'], { input: lines.join('') });
   await sleep(1000);
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
   const last = said.at(-1);
   return last?.kind === 'host-observed' ? last.nics[0]?.addresses.length : undefined;
 }
@@ -434,7 +435,7 @@ export async function realServer() {
   const heard: string[][] = [];
   const { port1: gate, port2: line } = new MessageChannel();
   line.on('message', (addresses: string[]) => heard.push(addresses));
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   const realServer = { floating: ['10.7.0.100', 'fd07::100'], gate };
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
   const changes = [
@@ -445,7 +446,7 @@ export async function realServer() {
     'link del quiet0',
   ];
   const said = async (times: number): Promise<void> => {
-    for (let i = 0; i < 500 && heard.length < times; i++) await sleep(10);
+    await poll(() => heard.length >= times, { withinMs: 5000, everyMs: 10 });
   };
   await said(1);
   // This is not a floating address, so it must cause no message.
@@ -455,7 +456,7 @@ export async function realServer() {
     await said(i + 2);
   }
   line.close();
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
   return heard;
 }
 
@@ -470,12 +471,12 @@ export async function realServerAmongManagedAddresses() {
   ip('addr add 10.7.0.102/32 dev eth0');
   const { port1: gate, port2: line } = new MessageChannel();
   const heard = new Promise<string[]>((resolve) => line.once('message', resolve));
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   const realServer = { floating: ['10.7.0.100', '10.7.0.101', '10.7.0.102'], gate };
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
   const addresses = await heard;
   line.close();
-  rmSync(runDir, { recursive: true });
+  removeDirectory(runDir);
   return addresses;
 }
 
@@ -529,7 +530,7 @@ export async function dieWithin(runDir: string) {
 
 export async function killed() {
   buildNics();
-  const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
+  const runDir = createTempDirectory('hands');
   const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
   const args = [
     '--import',

@@ -1,8 +1,5 @@
 /** Runs a netlink worker thread for tests inside a network namespace, and records its messages with their arrival times. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Address, NicObservation, Route } from '../../../../src/core/input.js';
@@ -12,6 +9,7 @@ import type {
   ToNetlinkWorker,
 } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/settings.js';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 
 export const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8', stdio: 'pipe' });
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -25,7 +23,7 @@ export class NetlinkWorkerBench {
   readonly port: MessagePort;
   #wake: () => void = () => undefined;
 
-  constructor(nics: string[], peers: string[] = [], runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'))) {
+  constructor(nics: string[], peers: string[] = [], runDir = createTempDirectory('hands')) {
     this.runDir = runDir;
     const { port1, port2 } = new MessageChannel();
     const program = new URL('../../../../drivers/linux/host-network/netlink-worker.ts', import.meta.url);
@@ -86,7 +84,7 @@ export class NetlinkWorkerBench {
 
   async end(): Promise<void> {
     await this.worker.terminate();
-    rmSync(this.runDir, { recursive: true, force: true });
+    removeDirectory(this.runDir);
   }
 
   async change(

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { destroyTcpConnections, listTcpConnections } from '../../../../drivers/linux/netlink/sock-diag.js';
+import { poll } from '../../../kit/wait.js';
 
 async function listen(host: string, port: number): Promise<Socket[]> {
   const accepted: Socket[] = [];
@@ -56,7 +57,7 @@ export async function destroyMany(): Promise<Record<string, number>> {
   const listed = await listTcpConnections(['10.9.0.3', 'fd09::3']);
   const destroyed = await destroyTcpConnections(listed);
   const destroyedAgain = await destroyTcpConnections(listed);
-  for (let i = 0; i < 500 && resets < destroyed; i++) await sleep(10);
+  await poll(() => resets >= destroyed, { withinMs: 5000, everyMs: 10 });
   const left = (await listTcpConnections(['10.9.0.3', 'fd09::3', '10.9.0.4'])).length;
   return { cookies: new Set(listed.map((it) => it.cookie)).size, destroyed, destroyedAgain, resets, left };
 }

@@ -1,6 +1,7 @@
 /** Test cases that socket-kernel.test.ts runs inside a network namespace. */
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
+import { poll } from '../../../kit/wait.js';
 import { readIfindex, ip, sleep } from './kernel.js';
 import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
 import {
@@ -66,10 +67,10 @@ export async function batch(count: number) {
     addresses.set(packetAddress(readIfindex('eth0'), 0), i * PACKET_ADDRESS_LENGTH);
   }
   const sent = from.sendBatch(slab, spans, count, addresses, PACKET_ADDRESS_LENGTH);
-  for (let i = 0; i < 100 && numbers.length < count; i++) await sleep(10);
+  await poll(() => numbers.length >= count, { withinMs: 1000, everyMs: 10 });
   const beforeLong = numbers.length;
   from.send(frame(count, 300), null);
-  for (let i = 0; i < 100 && numbers.length === beforeLong; i++) await sleep(10);
+  await poll(() => numbers.length !== beforeLong, { withinMs: 1000, everyMs: 10 });
   return { sent, numbers, batches, last, eth1: readIfindex('eth1') };
 }
 
@@ -112,7 +113,7 @@ export async function survivesOverrun() {
   const errors = results.filter((n) => n < 0);
   const before = results.length;
   ip('link set eth0 alias last');
-  for (let i = 0; i < 100 && results.length === before; i++) await sleep(10);
+  await poll(() => results.length !== before, { withinMs: 1000, everyMs: 10 });
   return { errors, heardLater: results.slice(before).some((n) => n > 0), portIds: [...portIds] };
 }
 

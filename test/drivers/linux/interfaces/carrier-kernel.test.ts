@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { CarrierPoller } from '../../../../drivers/linux/interfaces/carrier.js';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import type * as cases from '../inside/carrier.js';
 import { asRoot, Namespace } from '../inside.js';
 
@@ -12,7 +12,7 @@ type Cases = typeof cases;
 
 describe('carrier detection from simulated sysfs files', () => {
   // The loopback device provides only the name and ifindex. Everything else comes from files that the test writes.
-  const sysfs = mkdtempSync(join(tmpdir(), 'baton-carrier-'));
+  const sysfs = createTempDirectory('carrier');
   const write = (files: Record<string, string | number>): void => {
     mkdirSync(join(sysfs, 'lo'), { recursive: true });
     for (const [name, value] of Object.entries(files)) writeFileSync(join(sysfs, 'lo', name), `${value}\n`);
@@ -34,7 +34,7 @@ describe('carrier detection from simulated sysfs files', () => {
   beforeEach(() => write({ ifindex: 1, flags: '0x1003', carrier: 1, ...counted(0, 0) }));
   afterEach(() => {
     for (const carrier of opened.splice(0)) carrier.close();
-    rmSync(sysfs, { recursive: true, force: true });
+    removeDirectory(sysfs);
   });
 
   it.each([

@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { readLinkMode, type LinkMode } from '../../../../drivers/linux/link-details/link-mode.js';
 import type { Link } from '../../../../drivers/linux/netlink/link.js';
+import { directoryForTest } from '../../../kit/scoped-directory.js';
 
 it.each<[string, string, Partial<Link>, LinkMode]>([
   ['igb', '100', {}, { speedMbps: 100, duplex: 'half' }],
@@ -13,8 +13,7 @@ it.each<[string, string, Partial<Link>, LinkMode]>([
   ['vmxnet3', '100', {}, { speedMbps: 100, duplex: 'half', isVirtual: true }],
   ['none', '10', { kind: 'tun' }, { speedMbps: 10, duplex: 'half', isVirtual: true }],
 ])('the driver %s with the speed %s and %j', (driver, speed, more, mode) => {
-  const sysfs = mkdtempSync(join(tmpdir(), 'baton-sysfs-'));
-  onTestFinished(() => rmSync(sysfs, { recursive: true }));
+  const sysfs = directoryForTest('sysfs');
   mkdirSync(join(sysfs, 'eth0/device'), { recursive: true });
   symlinkSync(`../drivers/${driver}`, join(sysfs, 'eth0/device/driver'));
   writeFileSync(join(sysfs, 'eth0/speed'), `${speed}\n`);

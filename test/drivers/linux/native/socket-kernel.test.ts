@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import type * as cases from '../inside/socket.js';
 import { startNetlinkRequestThread } from '../../../../drivers/linux/native/courier.js';
 import { AF, assembleBpf, ERRNO, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/native/socket.js';
@@ -8,8 +9,7 @@ import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../../driver
 import { encodeLinkByName, RTM_GETLINK } from '../../../../drivers/linux/netlink/link.js';
 import { stat } from 'node:fs/promises';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
-import { openSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { asRoot, Namespace } from '../inside.js';
 
@@ -19,7 +19,7 @@ type Value<K extends keyof Cases> = Awaited<ReturnType<Extract<Cases[K], (...arg
 
 describe('readBatch', () => {
   it('readBatch rereads each file from its beginning and reports an error code for each failed read', () => {
-    const dir = mkdtempSync(join(tmpdir(), 'baton-socket-'));
+    const dir = createTempDirectory('socket');
     const write = (name: string, text: string): string => (writeFileSync(join(dir, name), text), join(dir, name));
     const fds = Int32Array.of(openSync(write('a', '12\n'), 'r'), -1, openSync(write('b', '345678'), 'r'));
     const slab = new Uint8Array(12).fill(0x55);
@@ -30,7 +30,7 @@ describe('readBatch', () => {
     write('a', '7\n');
     readBatch(fds, slab, 4, lengths);
     expect(new TextDecoder().decode(slab.subarray(0, 4))).toBe('7\n\0\0');
-    rmSync(dir, { recursive: true });
+    removeDirectory(dir);
   });
 
   it.each([

@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { heartbeatAddresses } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
 import type { Cluster, ClusterNode } from '../../../../src/config/cluster.js';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import * as cases from '../inside/heartbeat-sockets.js';
 import { asRoot, Namespace } from '../inside.js';
 
@@ -61,7 +61,7 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
       ns.ip(`address add fd07::${last}/64 dev hb0 nodad`);
       ns.ip(`address add 10.77.0.${last}/24 dev pub0`);
     }
-    folder = mkdtempSync(join(tmpdir(), 'baton-datagrams-'));
+    folder = createTempDirectory('datagrams');
     listening = beta.call(module, 'listen', folder);
     listening.catch(() => undefined);
     await vi.waitFor(() => expect(cases.readReceivedDatagrams(folder)).toEqual([]), { timeout: 10_000 });
@@ -70,7 +70,7 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
     writeFileSync(join(folder, 'end'), '');
     await listening.catch(() => undefined);
     for (const ns of [alpha, beta]) ns.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   });
 
   const call = <K extends keyof typeof cases>(name: K, ...args: unknown[]) =>

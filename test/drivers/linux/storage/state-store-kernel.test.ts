@@ -1,19 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeNewSlotFile, SECTOR_BYTES } from '../../../../drivers/linux/storage/state-slots.js';
 import {
   readDurableState,
@@ -22,10 +12,11 @@ import {
 } from '../../../../drivers/linux/storage/state-store.js';
 import { isProgramInPath } from '../../../../drivers/program.js';
 import { TEST_WRITE_ID } from '../../../../src/core/membership/peers/disk-test.js';
+import { removeDirectory } from '../../../kit/directory.js';
+import { directoryForSuite } from '../../../kit/scoped-directory.js';
 import { asRoot } from '../inside.js';
 
-const root = mkdtempSync(join(tmpdir(), 'baton-state-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
+const root = directoryForSuite('state');
 
 let folder: string;
 let file: string;
@@ -76,7 +67,7 @@ describe('the durable state record', () => {
       await write(TEST_WRITE_ID);
       expect(readFileSync(file).equals(before)).toBe(test < 30);
     }
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
     await write(TEST_WRITE_ID);
     expect(results[0]!.failed?.code).toBe('ENOENT');
   });

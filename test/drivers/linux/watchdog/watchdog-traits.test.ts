@@ -2,15 +2,15 @@
  * Tests which watchdog devices are rejected. /dev/null (1:3) replaces the device, and a temporary directory replaces
  * sysfs and the module configuration.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   findWatchdogDefect,
   readWatchdogTraits,
   type WatchdogSources,
 } from '../../../../drivers/linux/watchdog/watchdog-traits.js';
+import { directoryForTest } from '../../../kit/scoped-directory.js';
 
 const SYSFS = 'sys/dev/char/1:3';
 const SOFTDOG = { [`${SYSFS}/identity`]: 'Software Watchdog', [`${SYSFS}/options`]: '0x8180' };
@@ -70,8 +70,7 @@ test.each<[string, Record<string, string>, WatchdogSources, RegExp]>([
 ])(
   'a watchdog device is accepted only if it can be relied on to reset the host: the check %s',
   (_, files, sources, verdict) => {
-    const root = mkdtempSync(join(tmpdir(), 'baton-watchdog-'));
-    onTestFinished(() => rmSync(root, { recursive: true }));
+    const root = directoryForTest('watchdog');
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       writeFileSync(join(root, path), `${text}\n`);
