@@ -1,4 +1,4 @@
-/** The servers of the gateway recipe: fresh Debian 12 systems on this host's kernel, or in guests on Debian's own. */
+/** The servers of the gateway recipe: fresh Debian 12 systems on this host's kernel, or in a guest on Debian's own. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -143,9 +143,11 @@ export class GuestServer extends GatewayServer {
     super(options);
     const { name, folder, switches } = options;
     const kernel = fetchGuestKernel('6.1');
-    const [image, disk, shared] = [join(folder, `${name}.cpio`), join(folder, `${name}.img`), join(folder, 'baton')];
-    if (!existsSync(shared)) batonDisk(shared);
-    writeInitramfs(image, kernel, serverFiles(options));
+    const [image, disk, shared] = [join(folder, `${name}.cpio`), join(folder, `${name}.img`), join(folder, 'guest')];
+    const files = serverFiles(options);
+    // On a busy host, a move can keep the emulated processor occupied for longer than systemd's watchdog allows.
+    files.text('etc/systemd/system/batond.service.d/lab.conf', '[Service]\nWatchdogSec=0\nTimeoutSec=300\n');
+    writeInitramfs(image, kernel, files);
     execFileSync('cp', ['--sparse=always', rootDisk(serverRoot(), kernel), disk]);
     for (const net of NETS) {
       switches.ip(`tuntap add c${this.port(net)} mode tap`);
@@ -160,7 +162,7 @@ export class GuestServer extends GatewayServer {
       counterKhz: measureCounterKhz(folder),
       namespace: switches.name,
       cards: VmNetwork.cards(NETS.length, this.port('lan')),
-      disks: [disk, `${shared}.img`],
+      disks: [disk, batonDisk(shared)],
     });
   }
 

@@ -47,7 +47,8 @@ export const FAULT_NAMES = Object.keys(FAULTS) as FaultName[];
 export interface SiteOptions {
   /** Distinguishes the host names of a second site in this process. */
   suffix?: string;
-  inGuests?: boolean;
+  /** Whether alpha is a guest with Debian 12's kernel. */
+  hasGuest?: boolean;
   hasWanAddress?: boolean;
 }
 
@@ -98,7 +99,7 @@ export class GatewaySite {
 
   /** Boots the servers, and follows the recipe up to the section that starts baton. */
   async setUp(): Promise<void> {
-    const { suffix = '', inGuests, hasWanAddress = true } = this.#options;
+    const { suffix = '', hasGuest, hasWanAddress = true } = this.#options;
     for (const [i, name] of ['alpha', 'beta'].entries()) {
       const options = {
         name: name + suffix,
@@ -107,7 +108,7 @@ export class GatewaySite {
         switches: this.#switches,
         folder: this.folder,
       };
-      const server = inGuests ? new GuestServer(options) : new ContainerServer(options);
+      const server = hasGuest && i === 0 ? new GuestServer(options) : new ContainerServer(options);
       this.servers.push(server);
       this.#cleanUps.push(() => server.powerOff());
     }
@@ -121,7 +122,7 @@ export class GatewaySite {
     await alpha!.write('/root/.ssh/authorized_keys', key);
     await beta!.write('/root/.ssh/config', 'StrictHostKeyChecking accept-new\n');
     await this.#follow(page, 'Starting baton');
-    if (this.#options.inGuests) for (const { host } of this.servers) await host.run('sync');
+    if (this.#options.hasGuest) await alpha!.run('sync');
   }
 
   async #follow(page: string, heading: string): Promise<void> {
@@ -144,7 +145,7 @@ export class GatewaySite {
   /** Waits as long as this kind of server may need. After that, the error includes the servers' logs. */
   async until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
     try {
-      await (this.#options.inGuests ? waitUntil(what, isDone) : waitUntil(what, isDone, 90_000, 250));
+      await (this.#options.hasGuest ? waitUntil(what, isDone) : waitUntil(what, isDone, 90_000, 250));
     } catch (error) {
       const logs = await Promise.all(this.servers.map(({ host }) => host.try(DIAGNOSE)));
       throw new Error([(error as Error).message, ...logs.map(({ text }) => text)].join('\n\n'), { cause: error });
@@ -152,8 +153,14 @@ export class GatewaySite {
   }
 
   async untilBatonIsReady(): Promise<void> {
-    for (const { host } of this.servers)
-      await this.until(`${host.name} is ready`, () => host.succeeds('baton status --check'));
+    // A guest answers probes so late that it causes warnings, and it needs many seconds for each command.
+    if (this.#options.hasGuest)
+      return this.until('the standby is ready', () =>
+        this.servers[1]!.host.succeeds('baton package move gateway --dry-run'),
+      );
+    await Promise.all(
+      this.servers.map(({ host }) => this.until(`${host.name} is ready`, () => host.succeeds('baton status --check'))),
+    );
   }
 
   untilAdvertisedTo(host: Namespace): Promise<void> {
