@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { FAILOVER, KERNEL_PARALLEL, RELEASE_ONLY, suiteOf, testFiles } from './suites.js';
+import { FAILOVER, KERNEL_PARALLEL, suiteOf, testFiles } from './suites.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -11,12 +11,26 @@ const files = testFiles();
 
 test('the name of a new test file determines its suite', () => {
   const names = ['test/a/b.test.ts', 'test/a/b-kernel.test.ts', 'test/a/b-slow.test.ts'];
-  expect(names.map(suiteOf)).toEqual(['fast', 'kernel', 'slow']);
+  expect(names.map((name) => suiteOf(name, ''))).toEqual(['fast', 'kernel', 'slow']);
 });
 
 test('every test file listed in suites.ts exists and is listed once', () => {
-  const listed = [...KERNEL_PARALLEL, ...RELEASE_ONLY];
-  expect(listed.sort()).toEqual(files.filter((path) => listed.includes(path)));
+  expect(KERNEL_PARALLEL.toSorted()).toEqual(files.filter((path) => KERNEL_PARALLEL.includes(path)));
+});
+
+test('a file that only the release tier runs names the tests that cover its feature in CI', () => {
+  const tagged = files.filter((path) => suiteOf(path) === 'release');
+  expect(tagged).not.toEqual([]);
+  for (const path of tagged) {
+    const named = /In CI, [^@]*/.exec(textOf(path))?.[0].match(/test\/\S+\.test\.ts/g) ?? [];
+    expect.soft(named, path).not.toEqual([]);
+    expect
+      .soft(
+        named.filter((other) => !files.includes(other) || tagged.includes(other)),
+        path,
+      )
+      .toEqual([]);
+  }
 });
 
 test('vitest runs each file once, in a project of its suite', () => {

@@ -104,16 +104,20 @@ test('the tarball from npm pack in a fresh clone installs globally and works', W
   await worksAtOnce(join(folder, 'global/bin/baton'), join(packages, 'baton'));
 });
 
-test('npm install from git into a folder gives a working baton command', WITHIN, async (context) => {
-  const packages = join(folder, 'project/node_modules');
-  await npm(context, join(folder, 'project'), 'install', `git+file://${clone}`);
-  await isLean(join(packages, 'baton'), packages);
-  await worksAtOnce(join(packages, '.bin/baton'), join(packages, 'baton'));
-});
+test(
+  'npm install from git into a folder gives a working baton command',
+  { ...WITHIN, tags: 'release' },
+  async (context) => {
+    const packages = join(folder, 'project/node_modules');
+    await npm(context, join(folder, 'project'), 'install', `git+file://${clone}`);
+    await isLean(join(packages, 'baton'), packages);
+    await worksAtOnce(join(packages, '.bin/baton'), join(packages, 'baton'));
+  },
+);
 
 test(
   'npm install -g from git, which npm cannot do, fails with instructions to use npm pack',
-  WITHIN,
+  { ...WITHIN, tags: 'release' },
   async (context) => {
     await expect(npm(context, folder, 'install', '--global', `git+file://${clone}`)).rejects.toThrow(/Run "npm pack/);
   },

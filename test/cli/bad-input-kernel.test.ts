@@ -360,7 +360,11 @@ function expectRejected(one: Case): void {
 }
 
 describe('bad input', () => {
-  test.each(plainCases)('baton prints a clear error for $what and exits with code $code', expectRejected);
+  test.each(plainCases)(
+    'baton prints a clear error for $what and exits with code $code',
+    { tags: 'release' },
+    expectRejected,
+  );
 
   test('baton check prints each finding once: warnings on stdout and errors on stderr', () => {
     const resources =
@@ -379,21 +383,29 @@ describe('bad input', () => {
 });
 
 describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
-  test.each(rootCases)('baton prints a clear error for $what and exits with code $code', expectRejected);
+  test.each(rootCases)(
+    'baton prints a clear error for $what and exits with code $code',
+    { tags: 'release' },
+    expectRejected,
+  );
 
-  test.each(['check --host', 'daemon'])('baton %s rejects an address assigned by DHCP with exit code 2', (command) => {
-    const ip = (...args: string[]): void => void execFileSync('ip', ['-n', namespace, 'address', ...args]);
-    ip('add', '10.77.0.9/24', 'dev', 'eth0', 'valid_lft', '600', 'preferred_lft', '600');
-    try {
-      const { code, stderr } = run({ args: [...command.split(' '), '--node', 'alpha'] });
-      expect(stderr).toMatch(
-        /^baton: 10\.77\.0\.9\/24 on eth0 appears to come from DHCP \(it expires in \d+ s\), .*; give eth0 a static address and stop its DHCP client\n$/,
-      );
-      expect(code).toBe(2);
-    } finally {
-      ip('del', '10.77.0.9/24', 'dev', 'eth0');
-    }
-  });
+  test.each(['check --host', 'daemon'])(
+    'baton %s rejects an address assigned by DHCP with exit code 2',
+    { tags: 'release' },
+    (command) => {
+      const ip = (...args: string[]): void => void execFileSync('ip', ['-n', namespace, 'address', ...args]);
+      ip('add', '10.77.0.9/24', 'dev', 'eth0', 'valid_lft', '600', 'preferred_lft', '600');
+      try {
+        const { code, stderr } = run({ args: [...command.split(' '), '--node', 'alpha'] });
+        expect(stderr).toMatch(
+          /^baton: 10\.77\.0\.9\/24 on eth0 appears to come from DHCP \(it expires in \d+ s\), .*; give eth0 a static address and stop its DHCP client\n$/,
+        );
+        expect(code).toBe(2);
+      } finally {
+        ip('del', '10.77.0.9/24', 'dev', 'eth0');
+      }
+    },
+  );
 
   test('baton daemon exits with code 1 if another daemon answers on the control socket', async () => {
     const server = createServer().listen(at('run/control.sock'));
@@ -409,13 +421,17 @@ describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
     }
   });
 
-  test('without nft, baton demo runs on the simulator and says what to install', { timeout: DEMO_TIMEOUT_MS }, () => {
-    const hidden = '/usr/sbin/nft /usr/bin/nft';
-    const mount = `for it in ${hidden}; do test ! -e $it || mount --bind /dev/null $it; done`;
-    const { code, stdout } = run({ args: ['demo'], mount }, DEMO_TIMEOUT_MS);
-    expect(stdout).toMatch(/^On the simulator.*\n.* needs nft\. Run: apt-get install nftables\)/);
-    expect(code).toBe(0);
-  });
+  test(
+    'without nft, baton demo runs on the simulator and says what to install',
+    { tags: 'release', timeout: DEMO_TIMEOUT_MS },
+    () => {
+      const hidden = '/usr/sbin/nft /usr/bin/nft';
+      const mount = `for it in ${hidden}; do test ! -e $it || mount --bind /dev/null $it; done`;
+      const { code, stdout } = run({ args: ['demo'], mount }, DEMO_TIMEOUT_MS);
+      expect(stdout).toMatch(/^On the simulator.*\n.* needs nft\. Run: apt-get install nftables\)/);
+      expect(code).toBe(0);
+    },
+  );
 
   test('baton check --host reports a correct setup as valid', () => {
     const { code, stdout, stderr } = run({ args: ['check', '--host', '--node', 'alpha'] });

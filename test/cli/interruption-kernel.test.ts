@@ -75,6 +75,7 @@ describe.skipIf(reason !== null)(`interrupting the demo on this kernel ${reason 
     ['SIGTERM during the run', 'The cluster starts', 'SIGTERM'],
   ] as const)(
     'after %s, baton demo leaves no namespaces, folders or processes behind',
+    { tags: 'release' },
     async (_name, awaitedOutput, signal) => {
       const { child, ended } = await demo(awaitedOutput);
       process.kill(-child.pid!, signal);

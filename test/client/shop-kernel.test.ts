@@ -91,97 +91,117 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     expect(stored().slice(0, taken.length)).toEqual(taken);
   }, 600_000);
 
-  test('a program can report its health on the active node, and a report from another node is refused', async () => {
-    await on('alpha').report('shop', 'degraded', { text: 'the till is slow' });
-    const journal = () => lab.journal().filter(({ cause }) => cause === 'program-degraded');
-    await waitUntil('the server has said ok again', () => journal().length >= 2);
-    expect(journal().map(({ event }) => event)).toEqual(['alarm-raised', 'alarm-cleared']);
-    await expect(on('beta').report('shop', 'ok')).rejects.toThrow(Refused);
-  });
+  test(
+    'a program can report its health on the active node, and a report from another node is refused',
+    { tags: 'release' },
+    async () => {
+      await on('alpha').report('shop', 'degraded', { text: 'the till is slow' });
+      const journal = () => lab.journal().filter(({ cause }) => cause === 'program-degraded');
+      await waitUntil('the server has said ok again', () => journal().length >= 2);
+      expect(journal().map(({ event }) => event)).toEqual(['alarm-raised', 'alarm-cleared']);
+      await expect(on('beta').report('shop', 'ok')).rejects.toThrow(Refused);
+    },
+  );
 
-  test('restarting batond locally or on the active node is not reported as a move, and events and move warnings continue', async () => {
-    const since = output.length;
-    const received: JournalLine[] = [];
-    void (async () => {
-      for await (const line of on('gamma').events({ last: 5000 })) received.push(line);
-    })();
-    await waitUntil('events come', () => received.length > 0);
-    await lab.injectFault({ fault: 'restart', node: 'gamma' });
-    await isStandbyReady();
-    await lab.injectFault({ fault: 'restart', node: 'alpha' });
-    await on('alpha').report('shop', 'ok');
-    await isStandbyReady();
-    await servedBy('alpha');
-    // Under load, a lease may expire during a restart. That is reported, but not as a move to another node.
-    expect(moveCallbacks(since).filter((line) => line.includes('beta'))).toEqual([]);
+  test(
+    'restarting batond locally or on the active node is not reported as a move, and events and move warnings continue',
+    { tags: 'release' },
+    async () => {
+      const since = output.length;
+      const received: JournalLine[] = [];
+      void (async () => {
+        for await (const line of on('gamma').events({ last: 5000 })) received.push(line);
+      })();
+      await waitUntil('events come', () => received.length > 0);
+      await lab.injectFault({ fault: 'restart', node: 'gamma' });
+      await isStandbyReady();
+      await lab.injectFault({ fault: 'restart', node: 'alpha' });
+      await on('alpha').report('shop', 'ok');
+      await isStandbyReady();
+      await servedBy('alpha');
+      // Under load, a lease may expire during a restart. That is reported, but not as a move to another node.
+      expect(moveCallbacks(since).filter((line) => line.includes('beta'))).toEqual([]);
 
-    const before = output.length;
-    expect(await on('gamma').ask({ ask: 'node-halt', node: 'alpha' })).toMatchObject({ ok: true });
-    await servedBy('beta');
-    expect(moveCallbacks(before)).toEqual([
-      'before: node-halt is waiting for this application',
-      'after: from alpha to beta, planned (node-halted)',
-    ]);
-    expect(errors()).toEqual([]);
-    await on('gamma').ask({ ask: 'node-run', node: 'alpha' });
+      const before = output.length;
+      expect(await on('gamma').ask({ ask: 'node-halt', node: 'alpha' })).toMatchObject({ ok: true });
+      await servedBy('beta');
+      expect(moveCallbacks(before)).toEqual([
+        'before: node-halt is waiting for this application',
+        'after: from alpha to beta, planned (node-halted)',
+      ]);
+      expect(errors()).toEqual([]);
+      await on('gamma').ask({ ask: 'node-run', node: 'alpha' });
 
-    const kept = lab.journal().filter(({ node }) => node === 'gamma');
-    await waitUntil('all events have come', () => received.length >= kept.length);
-    expect(received.filter(({ event }) => event === 'node-started')).toHaveLength(2);
-    // The lab measures `at` from its own start.
-    const withoutAt = (line: object) => ({ ...line, at: 0 });
-    expect(received.slice(0, kept.length).map(withoutAt)).toEqual(kept.map(withoutAt));
-  });
+      const kept = lab.journal().filter(({ node }) => node === 'gamma');
+      await waitUntil('all events have come', () => received.length >= kept.length);
+      expect(received.filter(({ event }) => event === 'node-started')).toHaveLength(2);
+      // The lab measures `at` from its own start.
+      const withoutAt = (line: object) => ({ ...line, at: 0 });
+      expect(received.slice(0, kept.length).map(withoutAt)).toEqual(kept.map(withoutAt));
+    },
+  );
 
-  test('a move proceeds despite a hung listener on another node, and the application is still warned', async () => {
-    const since = output.length;
-    const watch = await on('beta').whenMoved('shop', { before: () => new Promise(() => {}), readyWithinMs: 200 });
-    const { text } = await move('alpha', 'alpha');
-    watch.stop();
-    expect(text).toBe(
-      'shop is running on alpha\na program that uses shop on beta was notified of the planned move, but did not confirm within 200 ms that it was ready',
-    );
-    await waitUntil('it is told', () => moveCallbacks(since).length === 2);
-    expect(moveCallbacks(since)).toEqual([
-      'before: package-move is waiting for this application',
-      'after: from beta to alpha, planned (operator)',
-    ]);
-    await answered('read', 'alpha');
-  });
+  test(
+    'a move proceeds despite a hung listener on another node, and the application is still warned',
+    { tags: 'release' },
+    async () => {
+      const since = output.length;
+      const watch = await on('beta').whenMoved('shop', { before: () => new Promise(() => {}), readyWithinMs: 200 });
+      const { text } = await move('alpha', 'alpha');
+      watch.stop();
+      expect(text).toBe(
+        'shop is running on alpha\na program that uses shop on beta was notified of the planned move, but did not confirm within 200 ms that it was ready',
+      );
+      await waitUntil('it is told', () => moveCallbacks(since).length === 2);
+      expect(moveCallbacks(since)).toEqual([
+        'before: package-move is waiting for this application',
+        'after: from beta to alpha, planned (operator)',
+      ]);
+      await answered('read', 'alpha');
+    },
+  );
 
-  test('a stopping batond warns local and remote listeners while the package is still running', async () => {
-    const since = output.length;
-    const seen: unknown[] = [];
-    const watch = await on('alpha').whenMoved('shop', {
-      readyWithinMs: 3000,
-      before: async (leaving) => seen.push(leaving, (await on('alpha').status()).status.packages[0]!.state),
-      after: (moved) => seen.push(moved),
-    });
-    const stop = { fault: 'stop', node: 'alpha' } as const;
-    await lab.injectFault(stop);
-    await waitUntil('it is told the end', () => seen.length === 3);
-    watch.stop();
-    expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { warned: true }]);
-    await waitUntil(
-      'the application is told',
-      () => moveCallbacks(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)',
-    );
-    expect(moveCallbacks(since)[0]).toBe('before: stop is waiting for this application');
-    await lab.clearFault(stop);
-    await isStandbyReady();
-  });
+  test(
+    'a stopping batond warns local and remote listeners while the package is still running',
+    { tags: 'release' },
+    async () => {
+      const since = output.length;
+      const seen: unknown[] = [];
+      const watch = await on('alpha').whenMoved('shop', {
+        readyWithinMs: 3000,
+        before: async (leaving) => seen.push(leaving, (await on('alpha').status()).status.packages[0]!.state),
+        after: (moved) => seen.push(moved),
+      });
+      const stop = { fault: 'stop', node: 'alpha' } as const;
+      await lab.injectFault(stop);
+      await waitUntil('it is told the end', () => seen.length === 3);
+      watch.stop();
+      expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { warned: true }]);
+      await waitUntil(
+        'the application is told',
+        () => moveCallbacks(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)',
+      );
+      expect(moveCallbacks(since)[0]).toBe('before: stop is waiting for this application');
+      await lab.clearFault(stop);
+      await isStandbyReady();
+    },
+  );
 
-  test('a power loss on the active node is reported as an unplanned move, with no failed read or duplicate order', async () => {
-    const since = output.length;
-    await lab.injectFault({ fault: 'power-off', node: 'beta' });
-    await answered('read', 'alpha');
-    await waitUntil('it is told', () => moveCallbacks(since).length === 2);
-    // A surviving coordinator may notice the missing answers before it declares the node offline.
-    expect(moveCallbacks(since).join('; ')).toMatch(
-      /^before: shop has already left beta; after: from beta to alpha, not planned \((?:node-lost|no-answer)\)$/,
-    );
-    expect(errors().filter((line) => line.startsWith('read'))).toEqual([]);
-    const orders = stored();
-    expect(orders).toEqual([...new Set(orders)]);
-  });
+  test(
+    'a power loss on the active node is reported as an unplanned move, with no failed read or duplicate order',
+    { tags: 'release' },
+    async () => {
+      const since = output.length;
+      await lab.injectFault({ fault: 'power-off', node: 'beta' });
+      await answered('read', 'alpha');
+      await waitUntil('it is told', () => moveCallbacks(since).length === 2);
+      // A surviving coordinator may notice the missing answers before it declares the node offline.
+      expect(moveCallbacks(since).join('; ')).toMatch(
+        /^before: shop has already left beta; after: from beta to alpha, not planned \((?:node-lost|no-answer)\)$/,
+      );
+      expect(errors().filter((line) => line.startsWith('read'))).toEqual([]);
+      const orders = stored();
+      expect(orders).toEqual([...new Set(orders)]);
+    },
+  );
 });

@@ -44,24 +44,32 @@ test('the last package fails over alone when its health check fails', async () =
   expect(await runningAfter(8000, 'beta')).toEqual([`p${COUNT - 1}`]);
 });
 
-test('a package whose epoch does not fit in the heartbeat fails over when its program keeps dying', async () => {
-  for (let i = 0; i < 4 && (await lab.programs('alpha', 'p140')) > 0; i++) {
-    await lab.injectFault(parseFault('program-die alpha p140 1'));
-    await lab.runUntil(lab.now() + 1000);
-  }
-  expect(await runningAfter(1000, 'beta')).toContain('p140');
-});
+test(
+  'a package whose epoch does not fit in the heartbeat fails over when its program keeps dying',
+  { tags: 'release' },
+  async () => {
+    for (let i = 0; i < 4 && (await lab.programs('alpha', 'p140')) > 0; i++) {
+      await lab.injectFault(parseFault('program-die alpha p140 1'));
+      await lab.runUntil(lab.now() + 1000);
+    }
+    expect(await runningAfter(1000, 'beta')).toContain('p140');
+  },
+);
 
-test('a package fails over when its program reports a failure', async () => {
+test('a package fails over when its program reports a failure', { tags: 'release' }, async () => {
   lab.network.daemons
     .get('alpha')!
     .ask({ ask: 'agent-report', package: 'p130', state: 'failed' }, ({ ok }) => expect(ok).toBe(true));
   expect(await runningAfter(1500, 'beta')).toContain('p130');
 });
 
-test('all packages fail over after a power loss, without a lost lease or a split brain', async () => {
-  await lab.injectFault(parseFault('power-off alpha'));
-  expect(await runningAfter(2500, 'beta')).toHaveLength(COUNT);
-  expect(lab.journal().filter(({ to }) => to === 'suspended')).toEqual([]);
-  expect(lab.overlaps()).toEqual([]);
-});
+test(
+  'all packages fail over after a power loss, without a lost lease or a split brain',
+  { tags: 'release' },
+  async () => {
+    await lab.injectFault(parseFault('power-off alpha'));
+    expect(await runningAfter(2500, 'beta')).toHaveLength(COUNT);
+    expect(lab.journal().filter(({ to }) => to === 'suspended')).toEqual([]);
+    expect(lab.overlaps()).toEqual([]);
+  },
+);

@@ -1,4 +1,9 @@
-/** Follows the label of a virtual IP through everything that makes real daemons add the address again. */
+/**
+ * Follows the label of a virtual IP through everything that makes real daemons add the address again.
+ *
+ * In CI, test/core/takeover/address-label-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { execFileSync } from 'node:child_process';
 import { expect, it, onTestFinished } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';

@@ -97,24 +97,32 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
     expect(snapshot()).toEqual(before);
   });
 
-  test("when the master's NIC fails, baton in observe-only (shadow) mode only logs its interface failover, and keepalived fails over as usual", async () => {
-    spaces['lan']!.ip('link set alpha-eth0 down');
-    await waitUntil('the shadow on beta sees the address come', () => logs['beta shadow']!.includes('put-by-other'));
-    expect(logs['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
-    expect(logs['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
-    expect(logs['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
-    expect(stateOf('alpha')).not.toMatch(/eth1 +inet/);
-    expect(stateOf('beta')).toContain('10.77.0.100/24');
-  });
+  test(
+    "when the master's NIC fails, baton in observe-only (shadow) mode only logs its interface failover, and keepalived fails over as usual",
+    { tags: 'release' },
+    async () => {
+      spaces['lan']!.ip('link set alpha-eth0 down');
+      await waitUntil('the shadow on beta sees the address come', () => logs['beta shadow']!.includes('put-by-other'));
+      expect(logs['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
+      expect(logs['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
+      expect(logs['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
+      expect(stateOf('alpha')).not.toMatch(/eth1 +inet/);
+      expect(stateOf('beta')).toContain('10.77.0.100/24');
+    },
+  );
 
-  test('on the node that receives the address, observe-only (shadow) mode predicts what baton would do for each likely fault', async () => {
-    await waitUntil('both are rehearsed', () => logs['beta shadow']!.includes('cut alpha.eth0'));
-    expect(logs['beta shadow']).toMatch(
-      /"power-off alpha","baton":"would move the package to beta, with \d+ ms of downtime"/,
-    );
-    expect(logs['beta shadow']).toMatch(
-      /"cut alpha.eth0","baton":"would keep the package on alpha, with \d+ ms of downtime"/,
-    );
-    expect(logs['alpha shadow']).not.toContain('rehearsed');
-  });
+  test(
+    'on the node that receives the address, observe-only (shadow) mode predicts what baton would do for each likely fault',
+    { tags: 'release' },
+    async () => {
+      await waitUntil('both are rehearsed', () => logs['beta shadow']!.includes('cut alpha.eth0'));
+      expect(logs['beta shadow']).toMatch(
+        /"power-off alpha","baton":"would move the package to beta, with \d+ ms of downtime"/,
+      );
+      expect(logs['beta shadow']).toMatch(
+        /"cut alpha.eth0","baton":"would keep the package on alpha, with \d+ ms of downtime"/,
+      );
+      expect(logs['alpha shadow']).not.toContain('rehearsed');
+    },
+  );
 });

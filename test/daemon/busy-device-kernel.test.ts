@@ -34,38 +34,42 @@ async function holder(disk: SharedDiskFixture, node: string, wrapper: string[], 
 }
 
 describe.skipIf(noStorage)(`a file system that is still in use after its unmount ${noStorage ?? ''}`, () => {
-  test('a package does not move until its disk device is free, even across a restart of batond', () =>
-    withSharedDisk(async (disk) => {
-      const { folder, mountPoint } = disk;
-      const mounting = (point: string, ...words: string[]): object => ({
-        exec: { start: ['/bin/mount', ...words, point], stop: ['/bin/umount', point] },
-        mountPoint: point,
-      });
-      disk.client = NO_CLIENT;
-      disk.format('mkdir bound memory');
-      // Neither the bind mount nor the file system without a device may wait for the disk.
-      const others = [
-        mounting(`${folder}/bound`, '--bind', mountPoint),
-        mounting(`${folder}/memory`, '-t', 'tmpfs', 'x'),
-      ];
-      await disk.startCluster({ resources: [disk.filesystem(), ...others, SITE_RESOURCE] });
+  test(
+    'a package does not move until its disk device is free, even across a restart of batond',
+    { tags: 'release' },
+    () =>
+      withSharedDisk(async (disk) => {
+        const { folder, mountPoint } = disk;
+        const mounting = (point: string, ...words: string[]): object => ({
+          exec: { start: ['/bin/mount', ...words, point], stop: ['/bin/umount', point] },
+          mountPoint: point,
+        });
+        disk.client = NO_CLIENT;
+        disk.format('mkdir bound memory');
+        // Neither the bind mount nor the file system without a device may wait for the disk.
+        const others = [
+          mounting(`${folder}/bound`, '--bind', mountPoint),
+          mounting(`${folder}/memory`, '-t', 'tmpfs', 'x'),
+        ];
+        await disk.startCluster({ resources: [disk.filesystem(), ...others, SITE_RESOURCE] });
 
-      const container = await holder(disk, 'alpha', PRIVATE_MOUNTS);
-      const named = new RegExp(
-        `Filesystem has stopped, but /dev/loop\\d+ .* ${container.pid} \\(sleep, mount namespace\\)`,
-      );
-      await expect(disk.move('beta')).rejects.toThrow();
-      await alarmOn(disk, 'alpha', named);
-      await disk.lab.injectFault(parseFault('restart alpha'));
-      await alarmOn(disk, 'alpha', named);
-      expect((await disk.lab.runCommand('alpha', ['package', 'clear', 'web'])).code).toBe(1);
-      expect([disk.mountingNodes(), container.signalCode]).toEqual([[], null]);
-      container.kill('SIGKILL');
-      // The move was canceled, so the package starts again on the same node.
-      await disk.waitUntilServedBy('alpha');
-      await disk.move('beta');
-      expect([disk.mountingNodes(), disk.doubles]).toEqual([['beta'], 0]);
-    }));
+        const container = await holder(disk, 'alpha', PRIVATE_MOUNTS);
+        const named = new RegExp(
+          `Filesystem has stopped, but /dev/loop\\d+ .* ${container.pid} \\(sleep, mount namespace\\)`,
+        );
+        await expect(disk.move('beta')).rejects.toThrow();
+        await alarmOn(disk, 'alpha', named);
+        await disk.lab.injectFault(parseFault('restart alpha'));
+        await alarmOn(disk, 'alpha', named);
+        expect((await disk.lab.runCommand('alpha', ['package', 'clear', 'web'])).code).toBe(1);
+        expect([disk.mountingNodes(), container.signalCode]).toEqual([[], null]);
+        container.kill('SIGKILL');
+        // The move was canceled, so the package starts again on the same node.
+        await disk.waitUntilServedBy('alpha');
+        await disk.move('beta');
+        expect([disk.mountingNodes(), disk.doubles]).toEqual([['beta'], 0]);
+      }),
+  );
 
   test('forceHalt kills the processes that hold the device, but not while the host itself has a bind mount', () =>
     withSharedDisk(async (disk) => {

@@ -5,6 +5,9 @@
  *   dhcp     dnsmasq, which moves the lease of shop's node alpha to the laptop
  *   laptop   systemd-networkd as a DHCP client with conflict detection
  *   office   a second cluster with the same port and the same names, on the hosts gamma and delta
+ *
+ * In CI, test/daemon/foreign-state-kernel.test.ts covers this feature.
+ * @module-tag release
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

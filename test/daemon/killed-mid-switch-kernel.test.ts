@@ -1,6 +1,9 @@
 /**
  * kill -9 before each single message of a switch, then a restart. `BATON_REPEAT=20 npx vitest run test/daemon/killed-mid-switch-kernel`
  * plays every step twenty times; without it each is played once.
+ *
+ * In CI, test/core/takeover/switch/with-floating-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

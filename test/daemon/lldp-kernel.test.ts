@@ -1,4 +1,9 @@
-/** Tests real daemons against Debian's lldpd, which runs on the switch and on one node. */
+/**
+ * Tests real daemons against Debian's lldpd, which runs on the switch and on one node.
+ *
+ * In CI, test/drivers/linux/link-details/lldp-neighbors.test.ts covers this feature.
+ * @module-tag release
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';

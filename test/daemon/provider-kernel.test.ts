@@ -91,20 +91,24 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect(await baton('beta', 'status --check')).toMatchObject({ code: 0 });
   });
 
-  it('a failing API raises an alarm, and neither it nor a daemon restart is an outage', async () => {
-    api.failure = 'server_error';
-    await lab.injectFault({ fault: 'restart', node: 'alpha' });
-    await expectState('alpha', 'unverified');
-    expect(await alarms('alpha')).toContain('provider-failing');
-    expect(await baton('beta', 'status --check')).toMatchObject({
-      code: 5,
-      stderr: matching(/^baton: warning: .*cannot verify/),
-    });
-    for (const node of ['alpha', 'beta']) expect((await report(node)).outages).toHaveLength(1);
-    expect(causes('alpha').filter((cause) => cause === 'claiming')).toHaveLength(1);
-  });
+  it(
+    'a failing API raises an alarm, and neither it nor a daemon restart is an outage',
+    { tags: 'release' },
+    async () => {
+      api.failure = 'server_error';
+      await lab.injectFault({ fault: 'restart', node: 'alpha' });
+      await expectState('alpha', 'unverified');
+      expect(await alarms('alpha')).toContain('provider-failing');
+      expect(await baton('beta', 'status --check')).toMatchObject({
+        code: 5,
+        stderr: matching(/^baton: warning: .*cannot verify/),
+      });
+      for (const node of ['alpha', 'beta']) expect((await report(node)).outages).toHaveLength(1);
+      expect(causes('alpha').filter((cause) => cause === 'claiming')).toHaveLength(1);
+    },
+  );
 
-  it('a rate limit delays the claim after a move for as long as the command says', async () => {
+  it('a rate limit delays the claim after a move for as long as the command says', { tags: 'release' }, async () => {
     api.failure = 'rate_limit_exceeded';
     expect(await baton('gamma', 'package move web')).toMatchObject({ code: 1, stderr: matching(/API.*--force/) });
     const moved = forceMove('beta');
@@ -120,7 +124,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     expect((await report('gamma')).outages.at(-1)!.ms).toBeGreaterThan(5900);
   });
 
-  it('a drill waits for the provider, and counts that time', async () => {
+  it('a drill waits for the provider, and counts that time', { tags: 'release' }, async () => {
     api.delayMs = 600;
     wanted.push('alpha', 'beta');
     const drill = await baton('beta', 'drill web --json');
@@ -132,6 +136,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
 
   it.each(Array.from({ length: repetitions(1) }, (_, i) => i + 1))(
     'a late claim from a node that has lost power is detected and undone (%i)',
+    { tags: 'release' },
     async (round) => {
       const fault = { fault: 'power-off', node: 'alpha' } as const;
       if (round > 1) {
@@ -153,7 +158,7 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     },
   );
 
-  it('the package never moved because of the API, and no log holds the token', () => {
+  it('the package never moved because of the API, and no log holds the token', { tags: 'release' }, () => {
     const started = events('package').filter(({ to, cause }) => to === 'starting' && cause === 'placed');
     expect(started.map(({ node }) => node)).toEqual(wanted);
     expect(JSON.stringify([lab.logs(), lab.journal()])).not.toContain(HETZNER_TOKEN);

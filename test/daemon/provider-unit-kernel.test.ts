@@ -1,4 +1,9 @@
-/** Tests a shipped provider command and its host checks under the shipped unit, for a package without resources. */
+/**
+ * Tests a shipped provider command and its host checks under the shipped unit, for a package without resources.
+ *
+ * In CI, test/daemon/provider-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -110,33 +110,41 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
   });
 
   // The remaining tests end their drains themselves, so that a busy host cannot let the deadline overtake them.
-  it('a drain keeps the old connections on the source node, even across an interface failover', async () => {
-    const [old, fresh] = [connections(WEB, 20_001), connections(WEB, 20_002)];
-    expect(await ask(old)).toEqual(['alpha', 'alpha']);
-    const moved = move('web');
-    await expect.poll(drain, PATIENTLY).toMatchObject({ node: 'alpha', connections: 2 });
-    expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
-    await lab.injectFault(parseFault('cut beta.eth0'));
-    await vi.waitUntil(() => inside('beta', 'ip', 'address', 'show', 'eth1').includes(WEB[1]!), PATIENTLY);
-    expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
-    await moved;
-    await move('web', { endDrain: true });
-    expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
-    await expect.poll(relayTables, PATIENTLY).toEqual([]);
-    expect(await ask(fresh)).toEqual(['beta', 'beta']);
-  });
+  it(
+    'a drain keeps the old connections on the source node, even across an interface failover',
+    { tags: 'release' },
+    async () => {
+      const [old, fresh] = [connections(WEB, 20_001), connections(WEB, 20_002)];
+      expect(await ask(old)).toEqual(['alpha', 'alpha']);
+      const moved = move('web');
+      await expect.poll(drain, PATIENTLY).toMatchObject({ node: 'alpha', connections: 2 });
+      expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
+      await lab.injectFault(parseFault('cut beta.eth0'));
+      await vi.waitUntil(() => inside('beta', 'ip', 'address', 'show', 'eth1').includes(WEB[1]!), PATIENTLY);
+      expect(await ask([...old, ...fresh])).toEqual(['alpha', 'alpha', 'beta', 'beta']);
+      await moved;
+      await move('web', { endDrain: true });
+      expect(await client.call('listen', old, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
+      await expect.poll(relayTables, PATIENTLY).toEqual([]);
+      expect(await ask(fresh)).toEqual(['beta', 'beta']);
+    },
+  );
 
-  it('M8: a move back during a drain keeps the connections of both nodes, until an operator ends the drain', async () => {
-    const [stayed, begun, latest] = [connections(WEB, 20_002), connections(WEB, 20_003), connections(WEB, 20_004)];
-    const request = { ask: 'package-move', package: 'web' } as const;
-    expect(await control.ask({ ...request, to: 'alpha' })).toMatchObject({ ok: true });
-    expect(await ask([...stayed, ...begun])).toEqual(['beta', 'beta', 'alpha', 'alpha']);
-    await move('web');
-    expect(await ask([...stayed, ...begun, ...latest])).toEqual(['beta', 'beta', 'alpha', 'alpha', 'beta', 'beta']);
-    const { code, stdout } = await lab.runCommand('beta', 'package move web --to beta --end-drain'.split(' '));
-    expect(code).toBe(0);
-    expect(stdout).toContain('0 connections finished and 2 were reset');
-    expect(await client.call('listen', begun, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
-    expect(await ask([...stayed, ...latest])).toEqual(['beta', 'beta', 'beta', 'beta']);
-  });
+  it(
+    'M8: a move back during a drain keeps the connections of both nodes, until an operator ends the drain',
+    { tags: 'release' },
+    async () => {
+      const [stayed, begun, latest] = [connections(WEB, 20_002), connections(WEB, 20_003), connections(WEB, 20_004)];
+      const request = { ask: 'package-move', package: 'web' } as const;
+      expect(await control.ask({ ...request, to: 'alpha' })).toMatchObject({ ok: true });
+      expect(await ask([...stayed, ...begun])).toEqual(['beta', 'beta', 'alpha', 'alpha']);
+      await move('web');
+      expect(await ask([...stayed, ...begun, ...latest])).toEqual(['beta', 'beta', 'alpha', 'alpha', 'beta', 'beta']);
+      const { code, stdout } = await lab.runCommand('beta', 'package move web --to beta --end-drain'.split(' '));
+      expect(code).toBe(0);
+      expect(stdout).toContain('0 connections finished and 2 were reset');
+      expect(await client.call('listen', begun, PATIENTLY.timeout)).toEqual(['ECONNRESET', 'ECONNRESET']);
+      expect(await ask([...stayed, ...latest])).toEqual(['beta', 'beta', 'beta', 'beta']);
+    },
+  );
 });

@@ -70,32 +70,40 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     await allRun(2);
   });
 
-  test('applying an earlier revision by number rewrites the file on every node that has no local edit', async () => {
-    write('gamma', 'cluster.yaml', { packages: packagesWith(100, 102) });
-    // A directory in the place of the temporary file keeps alpha from writing its own file, until the next test removes it.
-    mkdirSync(lab.pathOf('alpha', 'cluster.yaml.new'));
-    expect(await baton('alpha', 'apply --revision 1 --no-rehearsal')).toMatchObject({ code: 0 });
-    await allRun(3);
-    await waitUntil('beta has written it', () => !fileOn('beta').includes(at(101)));
-    const [runDir, config] = [lab.pathOf('beta', 'run'), lab.pathOf('beta', 'cluster.yaml')];
-    await waitUntil('a restart of beta need not read it', () => readCachedConfig(runDir, config) !== null);
-    expect(fileOn('gamma')).toContain(at(102));
-    expect((await baton('gamma', 'apply --reload')).stderr).toMatch(/revision 3 arrived from alpha after/);
-    const log: unknown = JSON.parse((await baton('beta', 'file log --json')).stdout);
-    expect(log).toMatchObject({ revisions: [{ number: 3, by: 'alpha' }, { number: 2 }, { number: 1 }] });
-    expect((await baton('beta', 'file show 2')).stdout).toContain(at(101));
-    expect(lab.overlaps()).toEqual([]);
-  });
+  test(
+    'applying an earlier revision by number rewrites the file on every node that has no local edit',
+    { tags: 'release' },
+    async () => {
+      write('gamma', 'cluster.yaml', { packages: packagesWith(100, 102) });
+      // A directory in the place of the temporary file keeps alpha from writing its own file, until the next test removes it.
+      mkdirSync(lab.pathOf('alpha', 'cluster.yaml.new'));
+      expect(await baton('alpha', 'apply --revision 1 --no-rehearsal')).toMatchObject({ code: 0 });
+      await allRun(3);
+      await waitUntil('beta has written it', () => !fileOn('beta').includes(at(101)));
+      const [runDir, config] = [lab.pathOf('beta', 'run'), lab.pathOf('beta', 'cluster.yaml')];
+      await waitUntil('a restart of beta need not read it', () => readCachedConfig(runDir, config) !== null);
+      expect(fileOn('gamma')).toContain(at(102));
+      expect((await baton('gamma', 'apply --reload')).stderr).toMatch(/revision 3 arrived from alpha after/);
+      const log: unknown = JSON.parse((await baton('beta', 'file log --json')).stdout);
+      expect(log).toMatchObject({ revisions: [{ number: 3, by: 'alpha' }, { number: 2 }, { number: 1 }] });
+      expect((await baton('beta', 'file show 2')).stdout).toContain(at(101));
+      expect(lab.overlaps()).toEqual([]);
+    },
+  );
 
-  test('a reload fails while the active configuration cannot be saved, and succeeds once the cause is fixed', async () => {
-    const { code, stderr } = await baton('alpha', 'apply --reload');
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/revision 3 is active, but could not be saved/)]);
-    rmdirSync(lab.pathOf('alpha', 'cluster.yaml.new'));
-    expect(await baton('alpha', 'apply --reload')).toMatchObject({ code: 0 });
-    expect(fileOn('alpha')).not.toContain(at(101));
-  });
+  test(
+    'a reload fails while the active configuration cannot be saved, and succeeds once the cause is fixed',
+    { tags: 'release' },
+    async () => {
+      const { code, stderr } = await baton('alpha', 'apply --reload');
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/revision 3 is active, but could not be saved/)]);
+      rmdirSync(lab.pathOf('alpha', 'cluster.yaml.new'));
+      expect(await baton('alpha', 'apply --reload')).toMatchObject({ code: 0 });
+      expect(fileOn('alpha')).not.toContain(at(101));
+    },
+  );
 
-  test('baton rollback restores the previous configuration', async () => {
+  test('baton rollback restores the previous configuration', { tags: 'release' }, async () => {
     expect((await baton('beta', 'rollback --dry-run --no-rehearsal')).stdout).toMatch(
       /revision 3 to revision 2:\n.*10\.77\.0\.101/,
     );
@@ -106,28 +114,32 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
     expect(stdout).toMatch(/^.*web.*\n$/);
   });
 
-  test('enabling the web console starts a separate process, which is restarted after a crash and exits with batond', async () => {
-    const pidsOfBeta = () => execFileSync('ip', ['netns', 'pids', lab.namespaceOf('beta')], { encoding: 'utf8' });
-    const companion = () =>
-      pidsOfBeta()
-        .split('\n')
-        .find((pid) => processName(pid) === 'baton-companion');
-    const alarms = async () => (await lab.status('beta'))?.alarms.map(({ what }) => what);
-    expect(companion()).toBeUndefined();
-    const next = write('beta', 'next.yaml', { console: { listen: '127.0.0.1:7780' } });
-    expect(await baton('beta', `apply ${next} --no-rehearsal`)).toMatchObject({ code: 0 });
-    await waitUntil('beta has written it', () => fileOn('beta').includes('7780'));
-    process.kill(Number(companion()), 'SIGKILL');
-    await waitUntil('the alarm', async () => (await alarms())?.includes('companion'));
+  test(
+    'enabling the web console starts a separate process, which is restarted after a crash and exits with batond',
+    { tags: 'release' },
+    async () => {
+      const pidsOfBeta = () => execFileSync('ip', ['netns', 'pids', lab.namespaceOf('beta')], { encoding: 'utf8' });
+      const companion = () =>
+        pidsOfBeta()
+          .split('\n')
+          .find((pid) => processName(pid) === 'baton-companion');
+      const alarms = async () => (await lab.status('beta'))?.alarms.map(({ what }) => what);
+      expect(companion()).toBeUndefined();
+      const next = write('beta', 'next.yaml', { console: { listen: '127.0.0.1:7780' } });
+      expect(await baton('beta', `apply ${next} --no-rehearsal`)).toMatchObject({ code: 0 });
+      await waitUntil('beta has written it', () => fileOn('beta').includes('7780'));
+      process.kill(Number(companion()), 'SIGKILL');
+      await waitUntil('the alarm', async () => (await alarms())?.includes('companion'));
 
-    const headers = { authorization: `Bearer ${(await baton('beta', 'console --token')).stdout.trim()}` };
-    const scrape = `fetch('http://127.0.0.1:7780/metrics', ${JSON.stringify({ headers })}).then((it) => it.text()).then(console.log, () => {})`;
-    const inBeta = ['netns', 'exec', lab.namespaceOf('beta'), process.execPath, '-e', scrape];
-    await waitUntil('it serves metrics', () =>
-      /^baton_up.* 1$/m.test(execFileSync('ip', inBeta, { encoding: 'utf8' })),
-    );
+      const headers = { authorization: `Bearer ${(await baton('beta', 'console --token')).stdout.trim()}` };
+      const scrape = `fetch('http://127.0.0.1:7780/metrics', ${JSON.stringify({ headers })}).then((it) => it.text()).then(console.log, () => {})`;
+      const inBeta = ['netns', 'exec', lab.namespaceOf('beta'), process.execPath, '-e', scrape];
+      await waitUntil('it serves metrics', () =>
+        /^baton_up.* 1$/m.test(execFileSync('ip', inBeta, { encoding: 'utf8' })),
+      );
 
-    await lab.injectFault({ fault: 'kill', node: 'beta' });
-    await waitUntil('it ends', () => companion() === undefined);
-  });
+      await lab.injectFault({ fault: 'kill', node: 'beta' });
+      await waitUntil('it ends', () => companion() === undefined);
+    },
+  );
 });

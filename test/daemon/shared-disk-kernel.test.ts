@@ -1,6 +1,9 @@
 /**
  * Tests exclusive packages on the kernel, with a real ext4 on a loop device and Debian's agents, database and file
  * server.
+ *
+ * In CI, test/daemon/busy-device-kernel.test.ts and test/core/takeover/exclusive-slow.test.ts cover this feature.
+ * @module-tag release
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';

@@ -207,6 +207,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     [false, 'there'],
   ])(
     'with KillMode=process (exclusive: %s), the unit\'s child process is "%s" after a stop',
+    { tags: 'release' },
     async (exclusive, sight) => {
       await sh('rm -f /run/forked');
       await succeeds('start', 'forked.service', { exclusive });
@@ -245,45 +246,53 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     },
   );
 
-  test("a crash that a unit's own Restart= repairs is tolerated, but a crash loop is a failure", async () => {
-    await succeeds('start', 'healing.service');
-    const findings = [await monitor('healing.service')];
-    for (let i = 0; i < 3; i++) {
-      await crash('healing.service');
-      await reaches('healing.service', 'running');
-      findings.push(await monitor('healing.service'));
-    }
-    expect(findings).toEqual([
-      ...Array<string>(3).fill('well: active'),
-      expect.stringMatching(/^ill: in a crash loop/),
-    ]);
-  });
+  test(
+    "a crash that a unit's own Restart= repairs is tolerated, but a crash loop is a failure",
+    { tags: 'release' },
+    async () => {
+      await succeeds('start', 'healing.service');
+      const findings = [await monitor('healing.service')];
+      for (let i = 0; i < 3; i++) {
+        await crash('healing.service');
+        await reaches('healing.service', 'running');
+        findings.push(await monitor('healing.service'));
+      }
+      expect(findings).toEqual([
+        ...Array<string>(3).fill('well: active'),
+        expect.stringMatching(/^ill: in a crash loop/),
+      ]);
+    },
+  );
 
-  test('a unit that Restart= is bringing back gets its restart delay and the start timeout, and no more', async () => {
-    const recovering = (state: string): string => `degraded: ${state} after a crash; systemd is restarting it`;
-    await sh('touch /run/may-recover');
-    await succeeds('start', 'delayed.service');
-    await sh('rm /run/may-recover');
-    await crash('delayed.service');
-    expect(await monitor('delayed.service')).toBe(recovering('deactivating'));
-    await sh('touch /run/may-clean');
-    await reaches('delayed.service', 'start-pre');
-    expect(await monitor('delayed.service')).toBe(recovering('activating'));
-    await sh('touch /run/may-recover');
-    await reaches('delayed.service', 'running');
-    expect(await monitor('delayed.service')).toBe('well: active');
+  test(
+    'a unit that Restart= is bringing back gets its restart delay and the start timeout, and no more',
+    { tags: 'release' },
+    async () => {
+      const recovering = (state: string): string => `degraded: ${state} after a crash; systemd is restarting it`;
+      await sh('touch /run/may-recover');
+      await succeeds('start', 'delayed.service');
+      await sh('rm /run/may-recover');
+      await crash('delayed.service');
+      expect(await monitor('delayed.service')).toBe(recovering('deactivating'));
+      await sh('touch /run/may-clean');
+      await reaches('delayed.service', 'start-pre');
+      expect(await monitor('delayed.service')).toBe(recovering('activating'));
+      await sh('touch /run/may-recover');
+      await reaches('delayed.service', 'running');
+      expect(await monitor('delayed.service')).toBe('well: active');
 
-    await sh('rm /run/may-recover');
-    await crash('delayed.service');
-    const crashedAt = performance.now();
-    await waitUntil('the restart times out', async () =>
-      /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)),
-    );
-    expect(performance.now() - crashedAt).toBeGreaterThan(3500);
-    await sh('touch /run/may-recover');
-  });
+      await sh('rm /run/may-recover');
+      await crash('delayed.service');
+      const crashedAt = performance.now();
+      await waitUntil('the restart times out', async () =>
+        /^ill: .*exceeded/.test(await monitor('delayed.service', 2000)),
+      );
+      expect(performance.now() - crashedAt).toBeGreaterThan(3500);
+      await sh('touch /run/may-recover');
+    },
+  );
 
-  test('starting and stopping a unit survive systemctl daemon-reexec', async () => {
+  test('starting and stopping a unit survive systemctl daemon-reexec', { tags: 'release' }, async () => {
     for (const [does, state, file] of [
       ['start', 'start-pre', 'may-start'],
       ['halt', 'stop', 'may-stop'],
@@ -296,7 +305,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     expect(await probe('slow.service')).toBe('gone');
   });
 
-  test('a slow restart of a unit is not a failure until it exceeds the timeouts', async () => {
+  test('a slow restart of a unit is not a failure until it exceeds the timeouts', { tags: 'release' }, async () => {
     await sh('touch /run/may-start');
     await succeeds('start', 'slow.service');
     await sh('rm -f /run/may-start /run/may-stop; systemctl restart --no-block slow');
@@ -313,7 +322,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     await sh('touch /run/may-start');
   });
 
-  test('while systemd does not respond, a unit counts as neither failed nor stopped', async () => {
+  test('while systemd does not respond, a unit counts as neither failed nor stopped', { tags: 'release' }, async () => {
     await succeeds('start', 'steady.service');
     expect(await monitor('steady.service')).toBe('well: active');
     machine.signal('SIGSTOP');
@@ -332,6 +341,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
 
   test.skipIf(!hasDebianUnits)(
     'baton check --host finds units that start on their own, and its suggested fixes work',
+    { tags: 'release' },
     async () => {
       const version = readdirSync('/etc/postgresql').at(-1)!;
       for (const path of GENERATORS) copyFileSync(path, join(folder, basename(path)));
@@ -382,6 +392,7 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
 
   test.each(['current', '0.2.0'])(
     "a system shutdown stops a package's resources in the package's order (%s unit file)",
+    { tags: 'release' },
     async (release) => {
       const exec = (name: string): string =>
         `{ name: ${name}, exec: { start: /bin/true, stop: [/bin/sh, -c, 'sleep 0.3; echo ${name} >> /run/order'] } }`;

@@ -1,4 +1,9 @@
-/** A rolling upgrade with an unchanged file raises no critical alarm and moves nothing. Each release writes or accepts the file itself. */
+/**
+ * A rolling upgrade with an unchanged file raises no critical alarm and moves nothing. Each release writes or accepts the file itself.
+ *
+ * In CI, test/daemon/upgrade-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';

@@ -1,6 +1,9 @@
 /**
  * Tests Debian's HAProxy and nginx behind a floating address, with real daemons on the kernel, some under a real
  * systemd.
+ *
+ * In CI, test/daemon/program-crash-kernel.test.ts and test/daemon/real-clients/table-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

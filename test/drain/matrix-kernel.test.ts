@@ -1,4 +1,9 @@
-/** Compares a drain with a plain move on each host set-up, for each kind of client and both address families. */
+/**
+ * Compares a drain with a plain move on each host set-up, for each kind of client and both address families.
+ *
+ * In CI, test/daemon/relayed-move-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { describe, expect, it } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { findFaults } from './faults.js';

@@ -39,7 +39,11 @@ describe.skipIf(!hasSpin)(`the Spin model of the voters ${hasSpin ? '' : '(needs
     expect(await verify(['ARBITER', 'ONLY_SAFETY', option], '-O0')).toMatch(TWO_WRITERS);
   });
 
-  test('finds two writers if a node that was rolled back ignores the terms of its peers', async () => {
-    expect(await verify(['ONLY_SAFETY', 'NO_ROLLBACK_RULE'], '-O1')).toMatch(TWO_WRITERS);
-  });
+  test(
+    'finds two writers if a node that was rolled back ignores the terms of its peers',
+    { tags: 'release' },
+    async () => {
+      expect(await verify(['ONLY_SAFETY', 'NO_ROLLBACK_RULE'], '-O1')).toMatch(TWO_WRITERS);
+    },
+  );
 });

@@ -1,4 +1,9 @@
-/** Explores clusters whose daemons are upgraded and downgraded at every restart. */
+/**
+ * Explores clusters whose daemons are upgraded and downgraded at every restart.
+ *
+ * In CI, test/daemon/upgrade-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { expect, onTestFinished, test } from 'vitest';
 import { whyReleasesUnavailable } from '../release.js';
 import { repetitions } from '../repetitions.js';

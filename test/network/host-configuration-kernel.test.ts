@@ -125,7 +125,7 @@ function expectOn(server: DebianServer, primary: PrimaryNic, nic: string): void 
   expect(addressesOf(primary).filter((address) => !server.answers(address))).toEqual([]);
 }
 
-describe.each(MANAGERS)('network manager $name', ({ program, unpack, unit, files, down, up, keepsLinkUp }) => {
+describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit, files, down, up, keepsLinkUp }) => {
   const runs = asRoot && hasSystemd && existsSync(program);
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
@@ -150,7 +150,8 @@ describe.each(MANAGERS)('network manager $name', ({ program, unpack, unit, files
     await allHome();
   };
 
-  describe.runIf(runs)('running alongside batond', { timeout: 180_000 }, () => {
+  const tags = name === 'ifupdown' ? [] : ['release'];
+  describe.runIf(runs)('running alongside batond', { tags, timeout: 180_000 }, () => {
     beforeAll(() => void (server = new DebianServer(files, unit, unpack)), 180_000);
     afterAll(() => server.remove());
 
@@ -169,28 +170,40 @@ describe.each(MANAGERS)('network manager $name', ({ program, unpack, unit, files
     });
 
     if (!keepsLinkUp)
-      test('the standby interfaces serve while the primaries are down, and the addresses return when the primaries come up', async () => {
-        run(down);
-        await onStandbys();
-        run(up);
+      test(
+        'the standby interfaces serve while the primaries are down, and the addresses return when the primaries come up',
+        { tags: 'release' },
+        async () => {
+          run(down);
+          await onStandbys();
+          run(up);
+          await allHome();
+        },
+      );
+
+    test('a reboot restores all addresses and routes', { tags: 'release' }, reboot);
+
+    test(
+      'all addresses and routes return when the primary interfaces are taken down and immediately brought up',
+      { tags: 'release' },
+      async () => {
+        run(`${down}; ${up}`);
         await allHome();
-      });
+      },
+    );
 
-    test('a reboot restores all addresses and routes', reboot);
-
-    test('all addresses and routes return when the primary interfaces are taken down and immediately brought up', async () => {
-      run(`${down}; ${up}`);
-      await allHome();
-    });
-
-    test('the addresses stay on the standby interfaces if the network service restarts while the primaries are unplugged', async () => {
-      await reboot();
-      cables('down');
-      await onStandbys();
-      run(`systemctl restart ${unit}`);
-      await onStandbys();
-      cables('up');
-      await allHome();
-    });
+    test(
+      'the addresses stay on the standby interfaces if the network service restarts while the primaries are unplugged',
+      { tags: 'release' },
+      async () => {
+        await reboot();
+        cables('down');
+        await onStandbys();
+        run(`systemctl restart ${unit}`);
+        await onStandbys();
+        cables('up');
+        await allHome();
+      },
+    );
   });
 });

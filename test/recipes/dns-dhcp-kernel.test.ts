@@ -1,4 +1,9 @@
-/** Follows the two commands of docs/recipes/dns.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP. */
+/**
+ * Follows the two commands of docs/recipes/dns.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP.
+ *
+ * In CI, test/drivers/agent/dns-check-kernel.test.ts and test/cli/setup/init-kernel.test.ts cover this feature.
+ * @module-tag release
+ */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { isProgramInPath } from '../../drivers/program.js';

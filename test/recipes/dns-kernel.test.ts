@@ -3,6 +3,9 @@
  * server continue from each other. `npm run bench -- dns` measures the outage after a crash.
  *
  * Proves: docs/recipes/dns.md, docs/samples/dns.yaml
+ *
+ * In CI, test/drivers/agent/dns-check-kernel.test.ts and test/daemon/relayed-move-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -64,7 +64,7 @@ describe.skipIf(reason !== null)(`the Kubernetes recipe ${reason ?? ''}`, () => 
     await lab.waitUntilHealthy(['alpha']);
   });
 
-  it('the address leaves a node that loses power', async () => {
+  it('the address leaves a node that loses power', { tags: 'release' }, async () => {
     const active = await vi.waitUntil(() => lab.currentOwner(ADDRESS), PATIENCE);
     await lab.injectFault({ fault: 'power-off', node: active });
     await expectAnswerFrom(...NODES.filter((node) => node !== active));

@@ -188,7 +188,7 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
 
   it(
     `the virtual IP follows ${SWITCHOVERS} switchovers in a row, and never leads to a replica`,
-    { timeout: SWITCHOVERS * ROUND_MS },
+    { tags: 'release', timeout: SWITCHOVERS * ROUND_MS },
     () =>
       runRounds('switchovers', SWITCHOVERS, async () => {
         const command = ['patronictl', '-c', `${folder}/${leader}.yml`, 'switchover', '--force', '--candidate', leader];
@@ -199,7 +199,7 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
 
   it(
     `the virtual IP waits for Patroni's failover after each of ${POWER_LOSSES} power losses`,
-    { timeout: POWER_LOSSES * ROUND_MS },
+    { tags: 'release', timeout: POWER_LOSSES * ROUND_MS },
     () =>
       runRounds('power losses', POWER_LOSSES, async () => {
         const powerOff = { fault: 'power-off', node: replica } as const;

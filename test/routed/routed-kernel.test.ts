@@ -22,50 +22,51 @@ const RELEASES = [
 ] as const;
 const DAEMONS: RoutingDaemon[] = ['bird', 'frr'];
 
-test.skipIf(reason !== null).for(RELEASES)(
-  `on %s, virtual IPs from a node's own subnet move between FRR and BIRD (needs root) ${reason ?? ''}`,
-  { timeout: 600_000 },
-  async ([, root], { expect, onTestFinished }) => {
-    const lab = new RoutedLab(root());
-    onTestFinished(() => lab.destroy());
-    const inSubnet = (text: string): string =>
-      text.replaceAll('192.0.2.', '10.0.1.').replaceAll('2001:db8::', 'fd00:1::');
-    // The router's own route to the subnet also leads to alpha, so only host routes count.
-    const hostRoutes = async (): Promise<string> => {
-      const show = (family: string, i: number): Promise<string> =>
-        runOrThrow('ip', ['-n', lab.namespaceOf('router'), family, 'route', 'show', ADDRESSES_IN_SUBNET[i]!]);
-      return (await Promise.all(['-4', '-6'].map(show))).map((route) => /dev (\S+)/.exec(route)?.[1]).join();
-    };
-    const expectRoutes = (node: RoutedNode): Promise<void> =>
-      expect.poll(hostRoutes, { timeout: 15_000 }).toBe(`eth${subnetOf(node)},eth${subnetOf(node)}`);
-    const [birdc, ...socket] = routingClient('bird', lab.pathOf('router-routing'), root());
-    const advertisers = async (): Promise<unknown> =>
-      (await runOrThrow(birdc!, [...socket, 'show', 'route'])).match(/(?<=\[)(?:alpha|beta)\d/g);
-    await lab.buildNetwork();
-    await lab.startRouting({ alpha: 'frr', beta: 'bird' }, 'bird', inSubnet);
-    await lab.startCluster(inSubnet);
-    for (const node of ['alpha', 'beta', 'alpha', 'beta'] as const) {
-      await waitUntil(
-        `${node} has the addresses`,
-        async () => {
-          await lab.daemons.alpha.runCommand(['package', 'move', 'web', '--to', node]);
-          return (await runOrThrow('ip', ['-n', lab.namespaceOf(node), 'address'])).includes(ADDRESSES_IN_SUBNET[0]!);
-        },
-        { withinMs: 90_000 },
-      );
-      await expectRoutes(node);
-      await expect.poll(advertisers, { timeout: 15_000 }).toEqual([`${node}4`, `${node}6`]);
-    }
-    // The hung node still advertises the addresses, so FRR's route wins only if its origin is as good as BIRD's.
-    lab.daemons.beta.signal('SIGSTOP');
-    await expectRoutes('alpha');
-    expect(await runOrThrow('ip', ['-n', lab.namespaceOf('beta'), 'address'])).toContain(ADDRESSES_IN_SUBNET[0]);
-  },
-);
+for (const [release, root] of RELEASES)
+  test.skipIf(reason !== null)(
+    `on ${release}, virtual IPs from a node's own subnet move between FRR and BIRD (needs root) ${reason ?? ''}`,
+    { tags: release === 'Debian 12' ? [] : ['release'], timeout: 600_000 },
+    async ({ expect, onTestFinished }) => {
+      const lab = new RoutedLab(root());
+      onTestFinished(() => lab.destroy());
+      const inSubnet = (text: string): string =>
+        text.replaceAll('192.0.2.', '10.0.1.').replaceAll('2001:db8::', 'fd00:1::');
+      // The router's own route to the subnet also leads to alpha, so only host routes count.
+      const hostRoutes = async (): Promise<string> => {
+        const show = (family: string, i: number): Promise<string> =>
+          runOrThrow('ip', ['-n', lab.namespaceOf('router'), family, 'route', 'show', ADDRESSES_IN_SUBNET[i]!]);
+        return (await Promise.all(['-4', '-6'].map(show))).map((route) => /dev (\S+)/.exec(route)?.[1]).join();
+      };
+      const expectRoutes = (node: RoutedNode): Promise<void> =>
+        expect.poll(hostRoutes, { timeout: 15_000 }).toBe(`eth${subnetOf(node)},eth${subnetOf(node)}`);
+      const [birdc, ...socket] = routingClient('bird', lab.pathOf('router-routing'), root());
+      const advertisers = async (): Promise<unknown> =>
+        (await runOrThrow(birdc!, [...socket, 'show', 'route'])).match(/(?<=\[)(?:alpha|beta)\d/g);
+      await lab.buildNetwork();
+      await lab.startRouting({ alpha: 'frr', beta: 'bird' }, 'bird', inSubnet);
+      await lab.startCluster(inSubnet);
+      for (const node of ['alpha', 'beta', 'alpha', 'beta'] as const) {
+        await waitUntil(
+          `${node} has the addresses`,
+          async () => {
+            await lab.daemons.alpha.runCommand(['package', 'move', 'web', '--to', node]);
+            return (await runOrThrow('ip', ['-n', lab.namespaceOf(node), 'address'])).includes(ADDRESSES_IN_SUBNET[0]!);
+          },
+          { withinMs: 90_000 },
+        );
+        await expectRoutes(node);
+        await expect.poll(advertisers, { timeout: 15_000 }).toEqual([`${node}4`, `${node}6`]);
+      }
+      // The hung node still advertises the addresses, so FRR's route wins only if its origin is as good as BIRD's.
+      lab.daemons.beta.signal('SIGSTOP');
+      await expectRoutes('alpha');
+      expect(await runOrThrow('ip', ['-n', lab.namespaceOf('beta'), 'address'])).toContain(ADDRESSES_IN_SUBNET[0]);
+    },
+  );
 
 test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map((it) => [it, name, root] as const)))(
   `with %s on %s, the best route follows the active node, and only that node answers (needs root) ${reason ?? ''}`,
-  { timeout: 600_000 },
+  { tags: 'release', timeout: 600_000 },
   async ([daemon, , root], { expect, onTestFinished }) => {
     const lab = new RoutedLab(root());
     onTestFinished(() => lab.destroy());

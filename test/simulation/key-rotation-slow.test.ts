@@ -2,6 +2,9 @@
  * The cluster's key replaced again and again, under 5 % loss: nothing moves, and no lease is missed that the same loss does
  * not cost without rotations. A rotation adds no message, so under one seed the same ones are lost: all that is told but of
  * keys must be the same, to the moment. `BATON_REPEAT=50` runs 1,000 rotations.
+ *
+ * In CI, test/core/health/sessions/keys.test.ts covers this feature.
+ * @module-tag release
  */
 import { expect, it } from 'vitest';
 import { runScenario } from '../../src/simulation/scenario-run.js';

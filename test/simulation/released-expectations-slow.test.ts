@@ -1,6 +1,9 @@
 /**
  * Runs the scenario files of every release, as they are in git. The table in docs/operating/upgrading-older-versions.md lists the only ones
  * that may fail. A scenario that means the same as one of this version, or of a later release, is not run a second time.
+ *
+ * In CI, test/simulation/earlier-wording-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';

@@ -1,4 +1,9 @@
-/** The watch runs in the engine's thread, where an error ends batond. So it meets the explorer's injections, too. `BATON_REPEAT` multiplies the number of seeds. */
+/**
+ * The watch runs in the engine's thread, where an error ends batond. So it meets the explorer's injections, too. `BATON_REPEAT` multiplies the number of seeds.
+ *
+ * In CI, test/uptime/partial-view-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';

@@ -1,4 +1,9 @@
-/** Compares what each node reports about a simulated fault with what the client measured. */
+/**
+ * Compares what each node reports about a simulated fault with what the client measured.
+ *
+ * In CI, test/uptime/partial-view-slow.test.ts and test/uptime/compute-report-slow.test.ts cover this feature.
+ * @module-tag release
+ */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../drivers/scenario/scenario.js';
 import { isOutageOver, serviceStates } from '../../src/render/alarm/service-state.js';

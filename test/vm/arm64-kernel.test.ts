@@ -1,4 +1,9 @@
-/** Installs the arm64 package in a guest with Debian 13's kernel for 16 KB pages, as a Raspberry Pi 5 has them. */
+/**
+ * Installs the arm64 package in a guest with Debian 13's kernel for 16 KB pages, as a Raspberry Pi 5 has them.
+ *
+ * In CI, test/packaging/portability-kernel.test.ts and test/vm/debian-12-kernel.test.ts cover this feature.
+ * @module-tag release
+ */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { buildArm64Deb } from '../deb/root.js';

@@ -1,4 +1,9 @@
-/** Repeats test/drain/matrix-kernel.test.ts on Debian 12's kernel, with each node on a bond. */
+/**
+ * Repeats test/drain/matrix-kernel.test.ts on Debian 12's kernel, with each node on a bond.
+ *
+ * In CI, test/vm/debian-12-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { beforeAll, it } from 'vitest';
 import { compileProber } from '../../drivers/namespaces/prober.js';
 import { findFaults } from '../drain/faults.js';

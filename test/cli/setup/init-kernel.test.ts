@@ -21,7 +21,7 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     [`${VIP} --check http://10.77.0.1/`, 'check 127.0.0.1 instead'],
     [`${VIP} --check 'command:ping -c 1 alpha'`, 'check 127.0.0.1 instead'],
     [`${VIP} --check command:/missing`, /cannot be run[^]*Nothing was changed/],
-  ])('baton init %s is refused, and leaves nothing', async (args, message) => {
+  ])('baton init %s is refused, and leaves nothing', { tags: 'release' }, async (args, message) => {
     await servers.fail('alpha', `baton init ${args}`, message);
     expect(servers.tracesOn('alpha')).toEqual([]);
   });
@@ -33,22 +33,26 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     rmSync(servers.fileOf('alpha', ''), { recursive: true });
   });
 
-  test('baton init leaves nothing if it is interrupted after it has started batond', async () => {
+  test('baton init leaves nothing if it is interrupted after it has started batond', { tags: 'release' }, async () => {
     const interrupt = 'until [ -S $OWN/run/*.sock ]; do sleep 0.05; done; kill -TERM $!; wait $!';
     await servers.fail('alpha', `baton init ${VIP} & ${interrupt}`, /interrupted\n.*Nothing was changed/);
     await waitUntil('the processes end', () => servers.pidsOf('alpha').length === 0);
     expect([servers.tracesOn('alpha'), servers.holders()]).toEqual([[], []]);
   });
 
-  test("as a container's first process, baton init does not start a batond that would end with it", async () => {
-    const text = await servers.succeed('alpha', `unshare --pid --fork --mount-proc baton init ${VIP}`);
-    expect(text).toContain('batond was not started');
-    expect([readdirSync(servers.fileOf('alpha', '')).sort(), servers.holders()]).toEqual([
-      ['cluster.key', 'cluster.yaml'],
-      [],
-    ]);
-    rmSync(servers.fileOf('alpha', ''), { recursive: true });
-  });
+  test(
+    "as a container's first process, baton init does not start a batond that would end with it",
+    { tags: 'release' },
+    async () => {
+      const text = await servers.succeed('alpha', `unshare --pid --fork --mount-proc baton init ${VIP}`);
+      expect(text).toContain('batond was not started');
+      expect([readdirSync(servers.fileOf('alpha', '')).sort(), servers.holders()]).toEqual([
+        ['cluster.key', 'cluster.yaml'],
+        [],
+      ]);
+      rmSync(servers.fileOf('alpha', ''), { recursive: true });
+    },
+  );
 
   test('baton init serves the address, reports a failing check, and lets a repetition correct both', async () => {
     await servers.succeed('alpha', 'baton init 10.77.0.101');
@@ -67,36 +71,44 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     expect(lost).toBe(0);
   });
 
-  test("baton join refuses a node's name, another cluster's file, and a file with unapplied edits", async () => {
-    const text = servers.textOf('alpha');
-    await servers.fail('beta', 'baton join alpha --node alpha', 'already has a node named alpha');
-    await servers.fail(
-      'beta',
-      'mkdir $OWN/etc; echo mine > $BATON_CONFIG; baton join alpha',
-      'differs from the file on alpha',
-    );
-    expect(servers.textOf('beta')).toBe('mine\n');
-    rmSync(servers.fileOf('beta', ''), { recursive: true });
-    writeFileSync(servers.fileOf('alpha'), `${text}port: 7790\n`);
-    await servers.fail('beta', 'baton join alpha', 'other edits (port)');
-    writeFileSync(servers.fileOf('alpha'), text);
-    expect(servers.tracesOn('beta')).toEqual([]);
-  });
+  test(
+    "baton join refuses a node's name, another cluster's file, and a file with unapplied edits",
+    { tags: 'release' },
+    async () => {
+      const text = servers.textOf('alpha');
+      await servers.fail('beta', 'baton join alpha --node alpha', 'already has a node named alpha');
+      await servers.fail(
+        'beta',
+        'mkdir $OWN/etc; echo mine > $BATON_CONFIG; baton join alpha',
+        'differs from the file on alpha',
+      );
+      expect(servers.textOf('beta')).toBe('mine\n');
+      rmSync(servers.fileOf('beta', ''), { recursive: true });
+      writeFileSync(servers.fileOf('alpha'), `${text}port: 7790\n`);
+      await servers.fail('beta', 'baton join alpha', 'other edits (port)');
+      writeFileSync(servers.fileOf('alpha'), text);
+      expect(servers.tracesOn('beta')).toEqual([]);
+    },
+  );
 
-  test('baton join takes everything back if a firewall drops the heartbeats, and clients notice nothing', async () => {
-    const text = servers.textOf('alpha');
-    servers.spaces.alpha.run(
-      'nft',
-      'table inet wall { chain in { type filter hook input priority 0; udp dport 7789 drop; }; }',
-    );
-    const message = /Allow UDP port 7789[^]*Nothing was changed/;
-    expect(await servers.lostPingsDuring(() => servers.fail('beta', 'baton join alpha', message))).toBe(0);
-    servers.spaces.alpha.run('nft', 'delete table inet wall');
-    expect([servers.tracesOn('beta'), servers.textOf('alpha'), servers.holders()]).toEqual([[], text, ['alpha']]);
-    expect(JSON.parse(await servers.succeed('alpha', 'baton plan --json --no-rehearsal'))).toMatchObject({
-      changes: [],
-    });
-  });
+  test(
+    'baton join takes everything back if a firewall drops the heartbeats, and clients notice nothing',
+    { tags: 'release' },
+    async () => {
+      const text = servers.textOf('alpha');
+      servers.spaces.alpha.run(
+        'nft',
+        'table inet wall { chain in { type filter hook input priority 0; udp dport 7789 drop; }; }',
+      );
+      const message = /Allow UDP port 7789[^]*Nothing was changed/;
+      expect(await servers.lostPingsDuring(() => servers.fail('beta', 'baton join alpha', message))).toBe(0);
+      servers.spaces.alpha.run('nft', 'delete table inet wall');
+      expect([servers.tracesOn('beta'), servers.textOf('alpha'), servers.holders()]).toEqual([[], text, ['alpha']]);
+      expect(JSON.parse(await servers.succeed('alpha', 'baton plan --json --no-rehearsal'))).toMatchObject({
+        changes: [],
+      });
+    },
+  );
 
   test('baton join loses no ping, can be repeated, and makes beta take over from a failed service', async () => {
     const lost = await servers.lostPingsDuring(async () => {
@@ -127,9 +139,11 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
     expect(servers.spaces[host].ip('address show ens3')).toContain(VIP);
   }
 
-  test('a replacement server whose interface has another name joins', () => replaceServer('alpha', 'beta'));
+  test('a replacement server whose interface has another name joins', { tags: 'release' }, () =>
+    replaceServer('alpha', 'beta'),
+  );
 
-  test('a third server joins the package, and gives the cluster a quorum', async () => {
+  test('a third server joins the package, and gives the cluster a quorum', { tags: 'release' }, async () => {
     const lost = await servers.lostPingsDuring(async () =>
       expect(await servers.succeed('gamma', 'baton join alpha')).toContain('Split brain. A server answers only while'),
     );

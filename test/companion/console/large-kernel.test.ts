@@ -1,6 +1,9 @@
 /**
  * Shows 16 nodes and 64 packages in a real browser. The status and events come from the simulator, which is too slow
  * for every test run.
+ *
+ * In CI, test/companion/console/page-kernel.test.ts covers this feature.
+ * @module-tag release
  */
 import { expect, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

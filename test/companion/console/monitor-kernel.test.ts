@@ -1,6 +1,9 @@
 /**
  * Tests the console of a link monitor with real daemons, LLDP and a real browser, on six hosts and three switches. With
  * BATON_PICTURES=docs/pictures it collects a few minutes of history, and takes the screenshots.
+ *
+ * In CI, test/companion/console/link-views.test.ts and test/companion/console/page-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { existsSync } from 'node:fs';
 import type { Page } from 'playwright-core';

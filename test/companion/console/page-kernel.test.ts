@@ -106,16 +106,20 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await saveScreenshot(ann, 'all-well');
   });
 
-  test('an audit can be run from the console, which keeps updating meanwhile', { timeout: 660_000 }, async () => {
-    await bob.click('#audit');
-    await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
-    expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
-    await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
-    const text = await bob.locator('#answer pre').textContent();
-    expect(text).toMatch(/power-off alpha/);
-    expect(text).toMatch(/single points? of failure/i);
-    await bob.keyboard.press('Escape');
-  });
+  test(
+    'an audit can be run from the console, which keeps updating meanwhile',
+    { tags: 'release', timeout: 660_000 },
+    async () => {
+      await bob.click('#audit');
+      await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
+      expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
+      await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
+      const text = await bob.locator('#answer pre').textContent();
+      expect(text).toMatch(/power-off alpha/);
+      expect(text).toMatch(/single points? of failure/i);
+      await bob.keyboard.press('Escape');
+    },
+  );
 
   test('the console hides the cluster for an invalid token, and with a valid one can poll all NICs and switch themes', async () => {
     await bob.evaluate(`location.hash = 'watch-0'`);
@@ -148,48 +152,60 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await ann.keyboard.press('Escape');
   });
 
-  test('the console has no accessibility violations in either theme and needs no horizontal scrolling on a phone', async () => {
-    expect([...(await accessibilityViolations(ann)), ...(await accessibilityViolations(bob))]).toEqual([]);
-    await ann.setViewportSize(PHONE_VIEWPORT);
-    expect(await pageOverflowPx(ann)).toBeLessThanOrEqual(0);
-    expect(await drawingOverflowPx(ann)).toBeLessThanOrEqual(0);
-    expect(await accessibilityViolations(ann)).toEqual([]);
-    await saveScreenshot(ann, 'phone', 1800);
-    await ann.setViewportSize(DESKTOP_VIEWPORT);
-    await lab.clearFault(parseFault('cut alpha.eth0'));
-  });
+  test(
+    'the console has no accessibility violations in either theme and needs no horizontal scrolling on a phone',
+    { tags: 'release' },
+    async () => {
+      expect([...(await accessibilityViolations(ann)), ...(await accessibilityViolations(bob))]).toEqual([]);
+      await ann.setViewportSize(PHONE_VIEWPORT);
+      expect(await pageOverflowPx(ann)).toBeLessThanOrEqual(0);
+      expect(await drawingOverflowPx(ann)).toBeLessThanOrEqual(0);
+      expect(await accessibilityViolations(ann)).toEqual([]);
+      await saveScreenshot(ann, 'phone', 1800);
+      await ann.setViewportSize(DESKTOP_VIEWPORT);
+      await lab.clearFault(parseFault('cut alpha.eth0'));
+    },
+  );
 
-  test('the web console of one node shows a program, an alarm and an operator action from another node', async () => {
-    await waitForText(ann, '#packages [data-key=mail]', 'smtpd running');
-    await waitForText(ann, '#nodes [data-key=beta]', /10\.77\.0\.2.*valid.*virtual IPs allowed/s);
-    await lab.injectFault(parseFault('cut beta.eth1'));
-    await lab.runCommand('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
-    await waitForText(ann, '#verdict', /eth1 on beta is down.*related finding/s);
-    await waitForText(ann, '#nodes [data-key=beta]', /Standby interface not ready.*eth1.*locked by .*new cable/s);
-    await waitForText(ann, '#events', /Alarm on beta: standby.*eth1/);
-    await waitForText(ann, '#events', 'On beta: Interface eth1 was locked');
-    await lab.clearFault(parseFault('cut beta.eth1'));
-    await lab.runCommand('beta', ['link', 'unlock', 'eth1']);
-    await waitForText(ann, '#events', 'Alarm on beta resolved');
-  });
+  test(
+    'the web console of one node shows a program, an alarm and an operator action from another node',
+    { tags: 'release' },
+    async () => {
+      await waitForText(ann, '#packages [data-key=mail]', 'smtpd running');
+      await waitForText(ann, '#nodes [data-key=beta]', /10\.77\.0\.2.*valid.*virtual IPs allowed/s);
+      await lab.injectFault(parseFault('cut beta.eth1'));
+      await lab.runCommand('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
+      await waitForText(ann, '#verdict', /eth1 on beta is down.*related finding/s);
+      await waitForText(ann, '#nodes [data-key=beta]', /Standby interface not ready.*eth1.*locked by .*new cable/s);
+      await waitForText(ann, '#events', /Alarm on beta: standby.*eth1/);
+      await waitForText(ann, '#events', 'On beta: Interface eth1 was locked');
+      await lab.clearFault(parseFault('cut beta.eth1'));
+      await lab.runCommand('beta', ['link', 'unlock', 'eth1']);
+      await waitForText(ann, '#events', 'Alarm on beta resolved');
+    },
+  );
 
-  test('move, lock and interface switch run after a dry run in the console, and other viewers see who ran them', async () => {
-    await runAdminAction('Move mail', /gamma/, { '#to': 'gamma' });
-    await waitForText(bob, '#packages [data-key=mail] .holder', 'gamma');
-    for (const page of [ann, bob])
-      await waitForText(page, '#events', 'The request "move mail to gamma" by Ann succeeded');
-    await runAdminAction('Lock web', /dry run: .*web/, { '#reason': SCREENSHOT_FOLDER ? 'new index' : HOSTILE });
-    await waitForText(bob, '#events', `Ann locked package web: ${SCREENSHOT_FOLDER ? 'new index' : HOSTILE}`);
-    expect(await bob.locator('main img').count()).toBe(0);
-    await runAdminAction('Unlock web', /dry run: .*web/);
-    await verdict(bob, 'Healthy');
-    await runAdminAction('Switch interface (public) on this node', /from eth. to eth./);
-    expect(lab.journal()).toContainEqual(
-      expect.objectContaining({ node: 'alpha', event: 'switch-done', cause: 'operator' }),
-    );
-  });
+  test(
+    'move, lock and interface switch run after a dry run in the console, and other viewers see who ran them',
+    { tags: 'release' },
+    async () => {
+      await runAdminAction('Move mail', /gamma/, { '#to': 'gamma' });
+      await waitForText(bob, '#packages [data-key=mail] .holder', 'gamma');
+      for (const page of [ann, bob])
+        await waitForText(page, '#events', 'The request "move mail to gamma" by Ann succeeded');
+      await runAdminAction('Lock web', /dry run: .*web/, { '#reason': SCREENSHOT_FOLDER ? 'new index' : HOSTILE });
+      await waitForText(bob, '#events', `Ann locked package web: ${SCREENSHOT_FOLDER ? 'new index' : HOSTILE}`);
+      expect(await bob.locator('main img').count()).toBe(0);
+      await runAdminAction('Unlock web', /dry run: .*web/);
+      await verdict(bob, 'Healthy');
+      await runAdminAction('Switch interface (public) on this node', /from eth. to eth./);
+      expect(lab.journal()).toContainEqual(
+        expect.objectContaining({ node: 'alpha', event: 'switch-done', cause: 'operator' }),
+      );
+    },
+  );
 
-  test("the console's failover drill dialog shows the same dry run as `baton drill`", async () => {
+  test("the console's failover drill dialog shows the same dry run as `baton drill`", { tags: 'release' }, async () => {
     await ann.getByRole('button', { name: 'Drill mail' }).click();
     const { stdout } = await lab.runCommand('alpha', ['drill', 'mail', '--dry-run', '--json']);
     await waitForText(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
@@ -202,25 +218,29 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await ann.keyboard.press('Escape');
   });
 
-  test('a what-if analysis can be started by keyboard, and past events can be searched and scrolled', async () => {
-    await bob.keyboard.press('w');
-    await bob.keyboard.type('power-off alpha\n');
-    await waitForText(bob, '#answer pre', /web.*beta/s);
+  test(
+    'a what-if analysis can be started by keyboard, and past events can be searched and scrolled',
+    { tags: 'release' },
+    async () => {
+      await bob.keyboard.press('w');
+      await bob.keyboard.type('power-off alpha\n');
+      await waitForText(bob, '#answer pre', /web.*beta/s);
 
-    await bob.keyboard.press('Escape');
-    // On a busy machine, the interface failed more than a minute ago.
-    await bob.selectOption('#span', '15 min');
-    await bob.fill('#find', 'eth0 alpha down');
-    await expect.poll(() => bob.locator('#events li').count(), { timeout: 10_000 }).toBe(1);
-    await bob.fill('#find', '');
-    await bob.locator('#back').press('Home');
-    await waitForText(bob, '#events', 'There are no events in this time range');
-    await bob.keyboard.press('.');
-    await waitForText(bob, '#events', 'mail is running on gamma');
-    await bob.selectOption('#span', '1 min');
-  });
+      await bob.keyboard.press('Escape');
+      // On a busy machine, the interface failed more than a minute ago.
+      await bob.selectOption('#span', '15 min');
+      await bob.fill('#find', 'eth0 alpha down');
+      await expect.poll(() => bob.locator('#events li').count(), { timeout: 10_000 }).toBe(1);
+      await bob.fill('#find', '');
+      await bob.locator('#back').press('Home');
+      await waitForText(bob, '#events', 'There are no events in this time range');
+      await bob.keyboard.press('.');
+      await waitForText(bob, '#events', 'mail is running on gamma');
+      await bob.selectOption('#span', '1 min');
+    },
+  );
 
-  test('the console identifies a broken trunk and infers the two switches from it', async () => {
+  test('the console identifies a broken trunk and infers the two switches from it', { tags: 'release' }, async () => {
     await lab.injectFault(parseFault('trunk left-right'));
     await waitForText(bob, '.culprit', /trunk/);
     await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'attached' });
@@ -231,17 +251,21 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await verdict(bob, /Healthy|standby interface|impaired/);
   });
 
-  test('when a node loses power, other consoles show the failover and its own console shows a lost connection', async () => {
-    await lab.injectFault(parseFault('power-off alpha'));
-    await verdict(bob, 'Node alpha is offline');
-    await waitForText(bob, '#verdict .banner.warn', /web .* is being served by beta/);
-    await waitForText(bob, '#facts', 'web: alpha → beta');
-    await waitForText(bob, '#packages [data-key=web] .holder', 'beta');
-    await waitForText(ann, '#cut-off', 'No connection to this node');
-    expect(await ann.locator('#verdict').isVisible()).toBe(false);
-    expect(await ann.evaluate(`getComputedStyle(document.getElementById('board')).filter`)).toBe('grayscale(1)');
-    await saveScreenshot(bob, 'dead-node');
+  test(
+    'when a node loses power, other consoles show the failover and its own console shows a lost connection',
+    { tags: 'release' },
+    async () => {
+      await lab.injectFault(parseFault('power-off alpha'));
+      await verdict(bob, 'Node alpha is offline');
+      await waitForText(bob, '#verdict .banner.warn', /web .* is being served by beta/);
+      await waitForText(bob, '#facts', 'web: alpha → beta');
+      await waitForText(bob, '#packages [data-key=web] .holder', 'beta');
+      await waitForText(ann, '#cut-off', 'No connection to this node');
+      expect(await ann.locator('#verdict').isVisible()).toBe(false);
+      expect(await ann.evaluate(`getComputedStyle(document.getElementById('board')).filter`)).toBe('grayscale(1)');
+      await saveScreenshot(bob, 'dead-node');
 
-    expect(complaints.flat()).toEqual([]);
-  });
+      expect(complaints.flat()).toEqual([]);
+    },
+  );
 });

@@ -1,4 +1,9 @@
-/** Makes the manual's screenshots of HTML reports, which share their topology and colors with the web console. */
+/**
+ * Makes the manual's screenshots of HTML reports, which share their topology and colors with the web console.
+ *
+ * In CI, test/simulation/pages/browser-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -133,7 +133,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     expect(fs.statSync(at('beta', 'own/secret'))).toMatchObject({ uid: NOBODY, mode: 0o100700 });
   });
 
-  test('a copy dry run lists the changes that the real run then makes', async () => {
+  test('a copy dry run lists the changes that the real run then makes', { tags: 'release' }, async () => {
     write('alpha', ODD, 'two');
     fs.rmSync(at('alpha', 'old'));
     write('beta', 'error.log', 'its own');
@@ -146,38 +146,46 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     expect([ODD, 'old', 'error.log'].map((name) => read('beta', name))).toEqual(['two', null, 'its own']);
   });
 
-  test('nothing is copied from a standby node or from a directory that is not mounted', async () => {
-    const [standby, unmounted] = await Promise.all([
-      baton('beta', 'copy run web'),
-      baton('alpha', 'copy run web', `umount "${site()}"; touch "${site()}/stray"`),
-    ]);
-    expect([standby.code, standby.stderr]).toEqual([
-      1,
-      expect.stringContaining('web is running on alpha, and only the active node'),
-    ]);
-    expect([unmounted.code, unmounted.stdout]).toEqual([
-      1,
-      expect.stringContaining('was on the file system mounted at'),
-    ]);
-    expect([read('beta', 'index'), read('beta', 'stray')]).toEqual(['one', null]);
-  });
+  test(
+    'nothing is copied from a standby node or from a directory that is not mounted',
+    { tags: 'release' },
+    async () => {
+      const [standby, unmounted] = await Promise.all([
+        baton('beta', 'copy run web'),
+        baton('alpha', 'copy run web', `umount "${site()}"; touch "${site()}/stray"`),
+      ]);
+      expect([standby.code, standby.stderr]).toEqual([
+        1,
+        expect.stringContaining('web is running on alpha, and only the active node'),
+      ]);
+      expect([unmounted.code, unmounted.stdout]).toEqual([
+        1,
+        expect.stringContaining('was on the file system mounted at'),
+      ]);
+      expect([read('beta', 'index'), read('beta', 'stray')]).toEqual(['one', null]);
+    },
+  );
 
-  test("a file copy between nodes takes a lock on both, and is aborted when the source node's lease expires", async () => {
-    write('alpha', 'index', 'two');
-    write('alpha', 'large', randomBytes(20_000_000));
-    const copy = baton('alpha', 'copy run web');
-    await waitUntil('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
-    expect([isLocked('alpha'), isLocked('beta')]).toEqual([true, true]);
-    const cut = parseFault('cut alpha.eth0');
-    await lab.injectFault(cut);
-    expect(await copy).toMatchObject({ code: 1, stdout: expect.stringContaining('the copy was aborted') as string });
-    expect([await rsyncsOn('alpha'), isLocked('alpha')]).toEqual([[], false]);
-    await runsOn('beta');
-    // The small file has arrived, but no file is put in place until all have arrived.
-    expect(read('beta', 'index')).toBe('one');
-    write('beta', 'index', 'written while alpha was away');
-    await lab.clearFault(cut);
-  });
+  test(
+    "a file copy between nodes takes a lock on both, and is aborted when the source node's lease expires",
+    { tags: 'release' },
+    async () => {
+      write('alpha', 'index', 'two');
+      write('alpha', 'large', randomBytes(20_000_000));
+      const copy = baton('alpha', 'copy run web');
+      await waitUntil('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
+      expect([isLocked('alpha'), isLocked('beta')]).toEqual([true, true]);
+      const cut = parseFault('cut alpha.eth0');
+      await lab.injectFault(cut);
+      expect(await copy).toMatchObject({ code: 1, stdout: expect.stringContaining('the copy was aborted') as string });
+      expect([await rsyncsOn('alpha'), isLocked('alpha')]).toEqual([[], false]);
+      await runsOn('beta');
+      // The small file has arrived, but no file is put in place until all have arrived.
+      expect(read('beta', 'index')).toBe('one');
+      write('beta', 'index', 'written while alpha was away');
+      await lab.clearFault(cut);
+    },
+  );
 
   /**
    * Shortly after a move, the schedule assumes a drill and asks for no decision. Its first round may also hold the
@@ -190,26 +198,37 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     await waitUntil(`${node} has the alarm`, () => hasAlarm(node));
   };
 
-  test('a failed node that gets its package back does not overwrite newer files on the other node', async () => {
-    await waitUntil('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
-    await move('alpha');
-    const drift = await baton('alpha', 'copy drift web --json');
-    await copyUntilRefused('alpha');
-    await noted('alpha', /^refused: copy of SITE \(package web\): beta has .* so nothing was copied/);
-    expect(read('beta', 'index')).toBe('written while alpha was away');
-    const changes = expect.arrayContaining([{ kind: 'changed', name: 'index' }]) as unknown;
-    expect([drift.code, JSON.parse(drift.stdout)]).toMatchObject([1, { copies: [{ result: 'drift', changes }] }]);
-  });
+  test(
+    'a failed node that gets its package back does not overwrite newer files on the other node',
+    { tags: 'release' },
+    async () => {
+      await waitUntil('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
+      await move('alpha');
+      const drift = await baton('alpha', 'copy drift web --json');
+      await copyUntilRefused('alpha');
+      await noted('alpha', /^refused: copy of SITE \(package web\): beta has .* so nothing was copied/);
+      expect(read('beta', 'index')).toBe('written while alpha was away');
+      const changes = expect.arrayContaining([{ kind: 'changed', name: 'index' }]) as unknown;
+      expect([drift.code, JSON.parse(drift.stdout)]).toMatchObject([1, { copies: [{ result: 'drift', changes }] }]);
+    },
+  );
 
-  test('an operator can resolve a copy conflict with --overwrite, and the overwritten files are backed up', async () => {
-    await move('beta');
-    await copyUntilRefused('beta');
-    const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
-    const [kept = ''] = /\.baton-kept\/\S+/.exec(stdout) ?? [];
-    expect([code, read('alpha', 'index'), read('alpha', 'large')]).toEqual([0, 'written while alpha was away', null]);
-    expect([read('alpha', `${kept}/index`), fs.statSync(at('alpha', kept, 'large')).size]).toEqual(['two', 20_000_000]);
-    expect(fs.statSync(at('alpha', '.baton-kept')).mode & 0o777).toBe(0o700);
-    expect((await baton('beta', 'copy status')).stdout).toMatch(/every 1h +alpha +\d+ m?s ago /);
-    await waitUntil('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
-  });
+  test(
+    'an operator can resolve a copy conflict with --overwrite, and the overwritten files are backed up',
+    { tags: 'release' },
+    async () => {
+      await move('beta');
+      await copyUntilRefused('beta');
+      const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
+      const [kept = ''] = /\.baton-kept\/\S+/.exec(stdout) ?? [];
+      expect([code, read('alpha', 'index'), read('alpha', 'large')]).toEqual([0, 'written while alpha was away', null]);
+      expect([read('alpha', `${kept}/index`), fs.statSync(at('alpha', kept, 'large')).size]).toEqual([
+        'two',
+        20_000_000,
+      ]);
+      expect(fs.statSync(at('alpha', '.baton-kept')).mode & 0o777).toBe(0o700);
+      expect((await baton('beta', 'copy status')).stdout).toMatch(/every 1h +alpha +\d+ m?s ago /);
+      await waitUntil('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
+    },
+  );
 });

@@ -1,6 +1,9 @@
 /**
  * Sets up copy rounds with real rsync and no network. In place of ssh, a mount namespace exposes the other node's
  * folders.
+ *
+ * In CI, test/companion/copy/copies-kernel.test.ts covers this feature.
+ * @module-tag release
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,6 +1,9 @@
 /**
  * Tests drills of real daemons, started by command and by schedule, and compares the uptime report with a client that
  * pings every millisecond.
+ *
+ * In CI, test/companion/drill/drill-slow.test.ts and test/daemon/control/roles-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -125,7 +125,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     expect(await baton(`scenario replay ${onAlpha('recording.jsonl')} --quiet`)).toMatchObject({ code: 0 });
   });
 
-  test('Prometheus sees a healthy cluster, then a package move and a pulled cable', async () => {
+  test('Prometheus sees a healthy cluster, then a package move and a pulled cable', { tags: 'release' }, async () => {
     await sees(CLUSTER_TILE_QUERY, 0);
     await sees('count(baton_peer_round_trip_seconds)', NODES.length);
     expect(await baton('package move web --to beta')).toMatchObject({ code: 0 });
@@ -137,7 +137,7 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     await sees(CLUSTER_TILE_QUERY, 1);
   });
 
-  test('the metrics count lost poll frames', async () => {
+  test('the metrics count lost poll frames', { tags: 'release' }, async () => {
     await lab.injectFault(parseFault('loss 20%'));
     await waitUntil('a poll is lost', async () => /^baton_nic_polls_lost_total.* [1-9]/m.test(await scrape('beta')));
     await lab.clearFault(parseFault('loss 20%'));
@@ -147,27 +147,33 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     for (const node of NODES) expect(promtool(['check', 'metrics'], await scrape(node))).toBe('');
   });
 
-  test('the metrics report a killed daemon as down and trigger an alert', async () => {
+  test('the metrics report a killed daemon as down and trigger an alert', { tags: 'release' }, async () => {
     await lab.injectFault(parseFault('kill alpha'));
     await sees('baton_up{node="alpha"}', 0);
     await sees('count(ALERTS{alertname="BatonDaemonSilent",instance="alpha"})');
     expect(await prometheus.query('query', { query: 'baton_nic_health{node="alpha"}' })).toEqual([]);
   });
 
-  test('without a running daemon, the support archive is built from the files on disk, even if the configuration file is invalid', async () => {
-    const dead = await support('dead.tar.gz');
-    expect(dead['status.txt']).toBeUndefined();
-    expect(dead['contents.json']).toContain('cannot connect to batond');
-    expect(dead['journal.jsonl']).toContain('switch-done');
-    expect(dead['doctor.txt']).toContain('batond is not running on this host');
-    appendFileSync(onAlpha('cluster.yaml'), 'port: planted-7\n');
-    const broken = await support('broken.tar.gz');
-    expect(broken['contents.json']).toMatch(/"cluster.yaml",\s+"why": "the configuration file is invalid at line \d+/);
-    expect(broken['journal.jsonl']).toContain('logs in with *** and --token=***');
-    expect(broken['log.jsonl']).toContain('batond starts');
-  });
+  test(
+    'without a running daemon, the support archive is built from the files on disk, even if the configuration file is invalid',
+    { tags: 'release' },
+    async () => {
+      const dead = await support('dead.tar.gz');
+      expect(dead['status.txt']).toBeUndefined();
+      expect(dead['contents.json']).toContain('cannot connect to batond');
+      expect(dead['journal.jsonl']).toContain('switch-done');
+      expect(dead['doctor.txt']).toContain('batond is not running on this host');
+      appendFileSync(onAlpha('cluster.yaml'), 'port: planted-7\n');
+      const broken = await support('broken.tar.gz');
+      expect(broken['contents.json']).toMatch(
+        /"cluster.yaml",\s+"why": "the configuration file is invalid at line \d+/,
+      );
+      expect(broken['journal.jsonl']).toContain('logs in with *** and --token=***');
+      expect(broken['log.jsonl']).toContain('batond starts');
+    },
+  );
 
-  test('every dashboard query returns numeric values', async () => {
+  test('every dashboard query returns numeric values', { tags: 'release' }, async () => {
     await sees('baton_alarms{node="beta",alarm="node-lost"}');
     // A range query ends at its last step, which must come after that scrape.
     const end = Date.now() / 1000 + 1;

@@ -129,7 +129,7 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
   ['a node is stopped and started', {}, [['stop alpha', 10, 30]], ['info raised', 'info over'], /served by beta/],
 ])(
   'related events are grouped into one incident in the notifications that a person gets when %s',
-  { timeout: 120_000 },
+  { tags: 'release', timeout: 120_000 },
   async (_, shape, faults, expected, text) => {
     const { person } = await messagesFor(shape, faults);
     expect(person.map(({ severity, state }) => `${severity} ${state}`)).toEqual(expected);
@@ -172,7 +172,7 @@ const unresolved = (messages: NotificationMessage[]): NotificationMessage[] =>
 test.each([
   ['one after the other', 8],
   ['together', 14],
-])('stopping all nodes %s is an outage', { timeout: 120_000 }, async (_, at) => {
+])('stopping all nodes %s is an outage', { tags: 'release', timeout: 120_000 }, async (_, at) => {
   const { person, program } = await messagesFor(PAIR, [
     ['stop beta', at, 22],
     ['stop alpha', 14, 22],
@@ -188,7 +188,7 @@ test.each([
 
 test(
   'the outage after the last node stopped is not over while the service stays dead',
-  { timeout: 120_000 },
+  { tags: 'release', timeout: 120_000 },
   async () => {
     const { program } = await messagesFor({ ...PAIR, web: { checks: CHECKS } }, [
       ['stop beta', 4, 12],
@@ -200,19 +200,23 @@ test(
   },
 );
 
-test('stopping the last node is no outage if the package is disabled', { timeout: 120_000 }, async () => {
-  const { program } = await messagesFor({ ...PAIR, web: { enabled: false } }, [
-    ['stop beta', 4],
-    ['stop alpha', 8],
-  ]);
-  expect(program.at(-1)).toMatchObject({ event: 'node-stopped', node: 'alpha' });
-  expect(critical(program)).toEqual([]);
-});
+test(
+  'stopping the last node is no outage if the package is disabled',
+  { tags: 'release', timeout: 120_000 },
+  async () => {
+    const { program } = await messagesFor({ ...PAIR, web: { enabled: false } }, [
+      ['stop beta', 4],
+      ['stop alpha', 8],
+    ]);
+    expect(program.at(-1)).toMatchObject({ event: 'node-stopped', node: 'alpha' });
+    expect(critical(program)).toEqual([]);
+  },
+);
 
 test.each([
   ['a warning if the package fails over', ['alpha'], false],
   ['critical if it fails on every node', ['alpha', 'beta'], true],
-])('a failing weighted check is %s', { timeout: 120_000 }, async (_, nodes, isCritical) => {
+])('a failing weighted check is %s', { tags: 'release', timeout: 120_000 }, async (_, nodes, isCritical) => {
   const web = { nodePriorities: { alpha: 101, beta: 100 }, failback: 'automatic', checks: [{ tcp: 80, weight: 2 }] };
   const { person, program } = await messagesFor(
     { ...PAIR, web },

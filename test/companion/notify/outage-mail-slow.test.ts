@@ -1,4 +1,9 @@
-/** Lists the mail that an administrator gets from the whole cluster for each outage of the advice test, and for common faults. */
+/**
+ * Lists the mail that an administrator gets from the whole cluster for each outage of the advice test, and for common faults.
+ *
+ * In CI, test/companion/notify/outage.test.ts and test/companion/notify/mail.test.ts cover this feature.
+ * @module-tag release
+ */
 import { expect, test } from 'vitest';
 import { messageHeadline } from '../../../src/companion/notify/message.js';
 import { mailBody, mailSubject } from '../../../src/companion/notify/transport/mail.js';

@@ -123,7 +123,7 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
     await allHave(received('test')[0]!.id);
   });
 
-  test('each receiver is notified exactly once when the coordinator loses power', async () => {
+  test('each receiver is notified exactly once when the coordinator loses power', { tags: 'release' }, async () => {
     await waitUntil('nothing is on its way', () => NODES.every(hasSentAll));
     const dead = (await lab.status('alpha'))!.membership!.coordinator!;
     // The companion processes of the other nodes are killed at the same moment, and must neither lose nor repeat a

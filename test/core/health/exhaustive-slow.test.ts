@@ -1,6 +1,9 @@
 /**
  * Every combination of up to three faults in the usual wirings. The whole table is judged by steady evidence; every
  * 97th case (all of them with BATON_REPEAT=97, which takes a quarter of an hour) also runs through the real monitors of its nodes.
+ *
+ * In CI, test/core/health/interfaces/nic-diagnosis.test.ts covers this feature.
+ * @module-tag release
  */
 import { describe, expect, it } from 'vitest';
 import { Fabric, FAST_TIMING } from './fabric.js';

@@ -108,7 +108,7 @@ describe('heartbeats on a large network', () => {
   });
 });
 
-describe('a network whose connectivity matrix does not fit in one frame', () => {
+describe('a network whose connectivity matrix does not fit in one frame', { tags: 'release' }, () => {
   it(
     'only the faulty NICs are marked down when the connectivity matrix is split across several frames',
     { timeout: 120_000 },

@@ -106,6 +106,7 @@ describe('how quickly a failed NIC is marked down', () => {
     ['fast', FAST_TIMING, 45],
   ])(
     'with the %s timing profile, a NIC that drops incoming, outgoing or all frames is marked down within the time bound',
+    { tags: 'release' },
     (_, timing, boundMs) => {
       for (const [dropIn, dropOut] of [
         [true, false],
@@ -186,7 +187,7 @@ describe('a healthy NIC is never marked down (S10)', () => {
       '20 % loss, duplication, reordering by 100 ms of jitter',
       (it: Fabric) => Object.assign(it, { loss: 0.2, duplicate: 0.1, jitterMs: 100 }),
     ],
-  ])('no NIC is marked down under %s, either at the onset or minutes later', (_, spoil) => {
+  ])('no NIC is marked down under %s, either at the onset or minutes later', { tags: 'release' }, (_, spoil) => {
     for (let seed = 1; seed <= 12; seed++) {
       const fabric = settled({ seed, timing: seed % 2 === 0 ? FAST_TIMING : DEFAULT_TIMING });
       spoil(fabric);
@@ -194,7 +195,7 @@ describe('a healthy NIC is never marked down (S10)', () => {
     }
   });
 
-  it('no NIC is marked down under 30 % loss when a ping target is configured', () => {
+  it('no NIC is marked down under 30 % loss when a ping target is configured', { tags: 'release' }, () => {
     for (let seed = 1; seed <= 6; seed++) {
       const fabric = settled({ seed, targets: ['10.77.0.254'] });
       fabric.loss = 0.3;
@@ -202,7 +203,7 @@ describe('a healthy NIC is never marked down (S10)', () => {
     }
   });
 
-  it('a NIC that fails on a lossy network is still detected, but later', () => {
+  it('a NIC that fails on a lossy network is still detected, but later', { tags: 'release' }, () => {
     const fabric = settled();
     fabric.loss = 0.1;
     fabric.run(100 * DEFAULT_TIMING.pollMs);

@@ -66,7 +66,7 @@ describe('a probe that used to succeed fails', () => {
     },
   );
 
-  test('a move that does not help is the last, and the alarm stays raised', async () => {
+  test('a move that does not help is the last, and the alarm stays raised', { tags: 'release' }, async () => {
     const { inject, heal, wait, state, moves, alarms, web } = await start(network({}, THREE));
     for (const node of THREE) await inject(`block-service ${node}`);
     await wait(350);
@@ -78,7 +78,7 @@ describe('a probe that used to succeed fails', () => {
     expect((await web()).ready).toEqual({ ok: true, blockers: [], why: [] });
   });
 
-  test('the failure is not forgotten while the former node is not yet an observer', async () => {
+  test('the failure is not forgotten while the former node is not yet an observer', { tags: 'release' }, async () => {
     // Real clients would prove the outage by themselves.
     const scenario = network({ reachability: { checks: [{ tcp: `${VIP}:8081` }] } });
     const { inject, heal, wait, state, web } = await start(scenario, { isIdle: true });
@@ -95,7 +95,7 @@ describe('a probe that used to succeed fails', () => {
     expect([(await web()).node, [...states]]).toEqual(['alpha', ['unreachable']]);
   });
 
-  test('the package does not fail back to the old node until an operator resets it', async () => {
+  test('the package does not fail back to the old node until an operator resets it', { tags: 'release' }, async () => {
     const { lab, inject, heal, wait, moves, run, web } = await start(network({ failback: 'automatic' }));
     await inject('block-service alpha');
     await wait(60);
@@ -117,7 +117,7 @@ describe('a probe that used to succeed fails', () => {
     ['failover: false', { reachability: { failover: false } }, []],
     ['failover: manual', { failover: 'manual' }, []],
     ['a configured check', { reachability: { checks: [{ tcp: `${VIP}:8081` }] } }, ['probe-failed beta']],
-  ])('a package with %s moves only as configured', async (_, keys, expected) => {
+  ])('a package with %s moves only as configured', { tags: 'release' }, async (_, keys, expected) => {
     const { inject, wait, moves, alarms } = await start(network(keys));
     await inject('block-service alpha');
     await wait(30);
@@ -125,7 +125,7 @@ describe('a probe that used to succeed fails', () => {
     expect(moves()).toEqual(expected);
   });
 
-  test('the package does not move to a node whose service is dead', async () => {
+  test('the package does not move to a node whose service is dead', { tags: 'release' }, async () => {
     const { inject, wait, moves, state } = await start(network());
     await inject('service-off beta web');
     await inject('block-service alpha');
@@ -133,7 +133,7 @@ describe('a probe that used to succeed fails', () => {
     expect([await state(), moves()]).toEqual(['unreachable', []]);
   });
 
-  test('a sole survivor notices that the router still sends to the dead node', async () => {
+  test('a sole survivor notices that the router still sends to the dead node', { tags: 'release' }, async () => {
     const { inject, wait, state } = await start(network());
     await inject(`static-neighbor client ${VIP}`);
     await inject('power-off alpha');
@@ -147,14 +147,18 @@ describe('nothing moves', () => {
     [['alpha', 'beta'], true, 'doubtful'],
     [['alpha', 'beta'], false, 'reachable'],
     [THREE, true, 'reachable'],
-  ])('if the fault is on an observer, with nodes %j and idle: %s', async (nodes, isIdle, expected) => {
-    const { inject, wait, moves, state } = await start(network({}, nodes), { isIdle });
-    await inject('block-checks beta');
-    await wait(60);
-    expect([await state(), moves()]).toEqual([expected, []]);
-  });
+  ])(
+    'if the fault is on an observer, with nodes %j and idle: %s',
+    { tags: 'release' },
+    async (nodes, isIdle, expected) => {
+      const { inject, wait, moves, state } = await start(network({}, nodes), { isIdle });
+      await inject('block-checks beta');
+      await wait(60);
+      expect([await state(), moves()]).toEqual([expected, []]);
+    },
+  );
 
-  test("if an observer's own firewall blocks a configured check of an idle port", async () => {
+  test("if an observer's own firewall blocks a configured check of an idle port", { tags: 'release' }, async () => {
     const configured = network({ reachability: { checks: [{ http: `http://${VIP}:8081/health` }] } });
     const { inject, heal, wait, moves, state } = await start(configured, { isIdle: true });
     await inject('block-checks beta');
@@ -175,7 +179,7 @@ describe('nothing moves', () => {
     expect([await state(), moves(), alarms()]).toEqual(['unverified', ['operator beta'], []]);
   });
 
-  test('if the service is down for less time than its local check allows', async () => {
+  test('if the service is down for less time than its local check allows', { tags: 'release' }, async () => {
     const { inject, heal, wait, moves, alarms } = await start(
       network({ checks: [{ ...HTTP, every: '10s', fall: 5 }] }, THREE),
     );
@@ -186,7 +190,7 @@ describe('nothing moves', () => {
     expect([moves(), alarms()]).toEqual([[], []]);
   });
 
-  test('if the ping target is silent, and the pings to it pause until it returns', async () => {
+  test('if the ping target is silent, and the pings to it pause until it returns', { tags: 'release' }, async () => {
     const { inject, heal, wait, moves, state, probes } = await start(network({ checks: undefined }));
     const before = await state();
     await inject('client-off client');
@@ -200,7 +204,7 @@ describe('nothing moves', () => {
     expect([await state(), moves()]).toEqual([before, []]);
   });
 
-  test('if the probes are turned off, and none is sent', async () => {
+  test('if the probes are turned off, and none is sent', { tags: 'release' }, async () => {
     const { inject, wait, moves, state, probes } = await start(network({ reachability: false }));
     await inject('block-service alpha');
     await wait(30);
@@ -233,7 +237,7 @@ describe('a planned move that cuts clients off is undone', () => {
     expect(await run('package move web')).toMatchObject({ code: 0, stdout: 'web is running on beta\n' });
   });
 
-  test('but not if clients were cut off before it', async () => {
+  test('but not if clients were cut off before it', { tags: 'release' }, async () => {
     const { inject, wait, run, moves } = await start(network(WITH_PROGRAM));
     for (const node of ['alpha', 'beta']) await inject(`block-service ${node}`);
     await wait(15);
@@ -243,23 +247,27 @@ describe('a planned move that cuts clients off is undone', () => {
   });
 });
 
-test('500 addresses are all probed within the rate limit, and the loss of one is noticed', async () => {
-  const addresses = floatingAddresses(500);
-  const scenario = takeoverNetwork({ name: '', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 0 }, addresses);
-  scenario.topology.clients['client']!.probes = [];
-  const { wait, probes, inject, state } = await start(scenario);
-  probes.length = 0;
-  // A ping that coincides with the renewal of the addresses is repeated in the next round.
-  await wait(55);
-  expect(probes.length).toBeLessThanOrEqual(55 * 20);
-  expect(probes.map((it) => 'source' in it && it.source)).toEqual(expect.arrayContaining(addresses));
-  await inject(`static-neighbor client ${addresses[400]}`);
-  await inject('power-off alpha');
-  await wait(40);
-  expect(await state('gamma')).toBe('partial');
-});
+test(
+  '500 addresses are all probed within the rate limit, and the loss of one is noticed',
+  { tags: 'release' },
+  async () => {
+    const addresses = floatingAddresses(500);
+    const scenario = takeoverNetwork({ name: '', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 0 }, addresses);
+    scenario.topology.clients['client']!.probes = [];
+    const { wait, probes, inject, state } = await start(scenario);
+    probes.length = 0;
+    // A ping that coincides with the renewal of the addresses is repeated in the next round.
+    await wait(55);
+    expect(probes.length).toBeLessThanOrEqual(55 * 20);
+    expect(probes.map((it) => 'source' in it && it.source)).toEqual(expect.arrayContaining(addresses));
+    await inject(`static-neighbor client ${addresses[400]}`);
+    await inject('power-off alpha');
+    await wait(40);
+    expect(await state('gamma')).toBe('partial');
+  },
+);
 
-test('a group moves together if a dependent package is unreachable', async () => {
+test('a group moves together if a dependent package is unreachable', { tags: 'release' }, async () => {
   const scenario = network({ dependsOn: 'base' });
   const base = { nodes: ['alpha', 'beta'], resources: [{ address: '10.77.0.101', net: 'public' }] };
   Object.assign(scenario.cluster['packages'] as object, { base });
@@ -274,7 +282,7 @@ test('a group moves together if a dependent package is unreachable', async () =>
   expect((await run('package move base')).stderr).toContain('was moved back to beta');
 });
 
-test('turning the probes off resolves their alarm, and an unrelated change does not', async () => {
+test('turning the probes off resolves their alarm, and an unrelated change does not', { tags: 'release' }, async () => {
   const scenario = network({ failover: 'manual' });
   const packages = (keys: object) => ({ packages: network({ failover: 'manual', ...keys }).cluster['packages'] });
   scenario.files = { other: packages({ priority: 1 }), off: packages({ reachability: false }) };
@@ -289,7 +297,7 @@ test('turning the probes off resolves their alarm, and an unrelated change does 
   expect((await lab.status('alpha'))!.alarms).toEqual([]);
 });
 
-test('a move is undone if the provider never follows it', async () => {
+test('a move is undone if the provider never follows it', { tags: 'release' }, async () => {
   const { lab, inject, run, wait } = await start(loadScenario('provider-fails'));
   await inject('provider-late beta');
   expect((await run('package move web')).stderr).toMatch(/provider has not directed .* was moved back to alpha/);
@@ -297,7 +305,7 @@ test('a move is undone if the provider never follows it', async () => {
   expect(await lab.reaches('client', '192.0.2.100')).toBe(true);
 });
 
-test('random loss of a fifth of all frames does not make a probe fail', async () => {
+test('random loss of a fifth of all frames does not make a probe fail', { tags: 'release' }, async () => {
   const { lab, inject, wait, probes } = await start(network({ checks: [] }));
   await inject('loss 20%');
   await wait(300);
@@ -308,7 +316,7 @@ test('random loss of a fifth of all frames does not make a probe fail', async ()
 test.each([
   ['freeze alpha', true],
   ['power-off alpha', false],
-])('after %s, the other nodes know whether its kernel kept serving', async (fault, hasServed) => {
+])('after %s, the other nodes know whether its kernel kept serving', { tags: 'release' }, async (fault, hasServed) => {
   const { lab, inject, wait } = await start(network({}, THREE));
   await inject(fault);
   await wait(3);

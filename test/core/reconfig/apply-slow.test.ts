@@ -28,6 +28,7 @@ describe('atomic configuration changes', () => {
 
   test.each(STEPS_MS)(
     'F2: all nodes end on the same configuration if the coordinator is killed %i ms into an apply and returns 3 s later',
+    { tags: 'release' },
     async (ms) => {
       const fixture = await createChangeFixture(MORE);
       const coordinator = await fixture.coordinator();
@@ -94,25 +95,29 @@ describe('atomic configuration changes', () => {
     expect(await fixture.do('beta', 'apply other')).toMatchObject({ code: 0 });
   });
 
-  test('F1: a large configuration file reaches all nodes despite 20 percent packet loss', async () => {
-    const many = Array.from({ length: 300 }, (_, i) => ({
-      address: `10.77.${1 + (i >> 7)}.${1 + (i & 127)}`,
-      net: 'public',
-    }));
-    const fixture = await createChangeFixture({
-      long: {
-        packages: {
-          web: packageConfig(THREE_NODES, 100),
-          big: { nodes: THREE_NODES, enabled: false, resources: many },
+  test(
+    'F1: a large configuration file reaches all nodes despite 20 percent packet loss',
+    { tags: 'release' },
+    async () => {
+      const many = Array.from({ length: 300 }, (_, i) => ({
+        address: `10.77.${1 + (i >> 7)}.${1 + (i & 127)}`,
+        net: 'public',
+      }));
+      const fixture = await createChangeFixture({
+        long: {
+          packages: {
+            web: packageConfig(THREE_NODES, 100),
+            big: { nodes: THREE_NODES, enabled: false, resources: many },
+          },
         },
-      },
-    });
-    await fixture.inflict('loss 20%');
-    expect(await fixture.do('beta', 'plan long')).toMatchObject({ code: 0 });
-  });
+      });
+      await fixture.inflict('loss 20%');
+      expect(await fixture.do('beta', 'plan long')).toMatchObject({ code: 0 });
+    },
+  );
 });
 
-describe('nodes and voters', () => {
+describe('nodes and voters', { tags: 'release' }, () => {
   test('removing the coordinator from the configuration causes no packet loss', async () => {
     const rest = ['beta', 'gamma', 'delta'];
     const fixture = await createChangeFixture(
@@ -236,12 +241,12 @@ test.each<[number, string, string?]>([
   [9_941_449, 'a standby interface is removed while a virtual MAC is active on it'],
   [9_947_431, 'a package is moved away from a node that restarts with a full disk', 'given-time'],
   [10_041_372, 'a move is committed while its source node restarts, then reverted', 'given-time'],
-])('regression seed %i violates no invariant: %s', (seed, _, aim = 'apply') => {
+])('regression seed %i violates no invariant: %s', { tags: 'release' }, (seed, _, aim = 'apply') => {
   const words = ['bin/baton.js', 'scenario', 'explore', '--aim', aim, '--seeds', `${seed}`, '--shrink', '0'];
   expect(spawnSync(process.execPath, words).status).toBe(0);
 });
 
-describe('programs', () => {
+describe('programs', { tags: 'release' }, () => {
   const service = (name: string) => ({ service: { command: ['/lab/program', name] } });
   const web = (exclusive: boolean, ...names: string[]) => ({
     packages: { web: { nodes: THREE_NODES, exclusive, resources: [addressResource(100), ...names.map(service)] } },
@@ -281,7 +286,7 @@ describe('programs', () => {
   });
 });
 
-describe('a manually edited configuration file', () => {
+describe('a manually edited configuration file', { tags: 'release' }, () => {
   const story = { later: OTHER.other };
 
   async function editedOn(nodes: string[]) {
@@ -313,7 +318,7 @@ describe('a manually edited configuration file', () => {
   });
 });
 
-test('recordings of a configuration change replay without a violation', async () => {
+test('recordings of a configuration change replay without a violation', { tags: 'release' }, async () => {
   const record = directoryForTest('change');
   const fixture = await createChangeFixture(MORE, { record });
   await fixture.do('alpha', 'apply more');
@@ -326,6 +331,7 @@ test('recordings of a configuration change replay without a violation', async ()
 
 test.each([[[]], [['flush-firewall alpha']]])(
   'N7: the firewall still blocks removed virtual IPs that remain on a NIC if the active node freezes while removing them (extra faults: %j)',
+  { tags: 'release' },
   async (faults) => {
     const dropped = Array.from({ length: 60 }, (_, i) => 101 + i);
     const cluster = { packages: { web: packageConfig(THREE_NODES, 100, ...dropped) } };

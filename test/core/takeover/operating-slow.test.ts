@@ -41,15 +41,19 @@ describe('locks', () => {
   test.each([
     ['cluster halt', 'cluster run'],
     ['package halt web', 'package enable web'],
-  ])('a locked package that was stopped by the command "%s" is not started by the command "%s"', async (halt, run) => {
-    const it = await startProgramLab(DB);
-    for (const command of [halt, 'package lock web --for 70s', run]) await it.operate(command);
-    await it.wait(65_000);
-    expect(it.mounted()).toBe('');
-    await it.wait(8000);
-    await it.operate('package start web');
-    expect(it.mounted()).toBe('alpha');
-  });
+  ])(
+    'a locked package that was stopped by the command "%s" is not started by the command "%s"',
+    { tags: 'release' },
+    async (halt, run) => {
+      const it = await startProgramLab(DB);
+      for (const command of [halt, 'package lock web --for 70s', run]) await it.operate(command);
+      await it.wait(65_000);
+      expect(it.mounted()).toBe('');
+      await it.wait(8000);
+      await it.operate('package start web');
+      expect(it.mounted()).toBe('alpha');
+    },
+  );
 
   test('a failed package is not retried while it is locked, for example for a disk repair', async () => {
     const it = await startProgramLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
@@ -115,6 +119,7 @@ describe('maintenance', () => {
 
   test.each([0, 1, 3, 10, 30, 300])(
     'K3: there are never two active nodes if the active node freezes %i ms after maintenance is ended',
+    { tags: 'release' },
     async (afterMs) => {
       const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
       await it.operate('package move web --to beta');
@@ -201,6 +206,7 @@ test.each([
 
 test.each(['package move web', 'node halt alpha', 'takeover alpha', 'package halt web', 'cluster halt'])(
   '"%s" performs the steps that --dry-run lists, in the same order',
+  { tags: 'release' },
   async (command) => {
     const shop = {
       addresses: [],

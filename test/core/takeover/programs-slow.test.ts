@@ -6,7 +6,7 @@ const ENDS = ['0', '1', '2', 'time-out', 'killed'];
 const commandFault = (node: string, command: string, end: string): string =>
   end === 'time-out' ? `program-hang ${node} web ${command}` : `program-fail ${node} web ${command} ${end}`;
 
-describe('R6: the effect of each outcome of a command', () => {
+describe('R6: the effect of each outcome of a command', { tags: 'release' }, () => {
   // The columns are the case, the event that triggers it, the command that gets the outcome, and the node that runs the
   // package afterwards.
   // prettier-ignore
@@ -170,6 +170,7 @@ test.each([
   ['2', 'package start web'],
 ])(
   'if the start exits with %s on every node, each node reports the package as down, and "%s" brings it back',
+  { tags: 'release' },
   async (code, command) => {
     const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
     for (const node of NODES) await it.strike(commandFault(node, 'start', code));
@@ -233,7 +234,7 @@ test('a daemon that is shutting down waits for slow stop commands, whether or no
   }
 });
 
-describe('R7: programs on a node without a lease', () => {
+describe('R7: programs on a node without a lease', { tags: 'release' }, () => {
   test.each([
     [false, 5000, []],
     [true, 1500, []],
@@ -313,7 +314,7 @@ test('R2: a package that may safely run on two nodes at once fails over without 
   expect(it.holder()).toBe('beta');
 });
 
-describe('a stop command that exits with 1 after a failure', () => {
+describe('a stop command that exits with 1 after a failure', { tags: 'release' }, () => {
   test.each([
     ['after a failed check', 'service-off alpha web'],
     ['after the death of another program', 'program-die alpha web 1'],
@@ -335,6 +336,7 @@ describe('a stop command that exits with 1 after a failure', () => {
 
 test.each(['restart', 'power-off'])(
   'a package that was disabled by a failed start keeps its alarm after a %s of its node',
+  { tags: 'release' },
   async (fault) => {
     const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
     await it.strike('program-fail beta web start 1');

@@ -165,7 +165,7 @@ function tableCell({ code, output }: CommandOutcome, asRoot: CommandOutcome): st
 const reason = kernelLabUnavailableReason();
 
 describe.skipIf(reason)(`roles on the real kernel ${reason ?? ''}`, () => {
-  test('the manual says which commands each role can run', { timeout: 240_000 }, async () => {
+  test('the manual says which commands each role can run', { tags: 'release', timeout: 240_000 }, async () => {
     const rows = Object.keys(ARGUMENTS);
     const { commands: all } = JSON.parse(readFileSync('oclif.manifest.json', 'utf8')) as { commands: object };
     expect([...rows.filter((row) => !row.includes(' ')), ...WITHOUT_ROLES].sort()).toEqual(Object.keys(all).sort());

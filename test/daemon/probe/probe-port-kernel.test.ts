@@ -55,24 +55,28 @@ describe.skipIf(reason !== null)(`the probe port ${reason ?? ''}`, () => {
     await expectProbes('refused', OK);
   });
 
-  it('sends no reset from the active node while its daemon restarts, although the standby does', async () => {
-    const loop = `import socket, sys, time
+  it(
+    'sends no reset from the active node while its daemon restarts, although the standby does',
+    { tags: 'release' },
+    async () => {
+      const loop = `import socket, sys, time
 last = None
 while True:
     try: socket.create_connection(('10.77.0.2', ${PORT}), 0.05).close(); now = 'open'
     except OSError as error: now = type(error).__name__
     if now != last: print(last := now, file=sys.stderr, flush=True)
     time.sleep(0.01)`;
-    const prober = new BackgroundProcess('ip', python('client', loop));
-    onTestFinished(() => prober.stop());
-    await vi.waitFor(() => expect(prober.stderrTail).toContain('open'), PATIENCE);
-    await lab.injectFault({ fault: 'restart', node: 'beta' });
-    await vi.waitFor(() => expect(prober.stderrTail).toMatch(/TimeoutError\nopen$/), PATIENCE);
-    expect(prober.stderrTail).not.toContain('Refused');
-    await expectProbes('refused', OK);
-  });
+      const prober = new BackgroundProcess('ip', python('client', loop));
+      onTestFinished(() => prober.stop());
+      await vi.waitFor(() => expect(prober.stderrTail).toContain('open'), PATIENCE);
+      await lab.injectFault({ fault: 'restart', node: 'beta' });
+      await vi.waitFor(() => expect(prober.stderrTail).toMatch(/TimeoutError\nopen$/), PATIENCE);
+      expect(prober.stderrTail).not.toContain('Refused');
+      await expectProbes('refused', OK);
+    },
+  );
 
-  it('completes no TCP handshake for a hung daemon after its lease has expired', async () => {
+  it('completes no TCP handshake for a hung daemon after its lease has expired', { tags: 'release' }, async () => {
     const freeze = { fault: 'freeze', node: 'beta' } as const;
     await lab.injectFault(freeze);
     await vi.waitFor(async () => expect(await probe('10.77.0.1')).toBe(OK), PATIENCE);
@@ -84,7 +88,7 @@ while True:
     );
   });
 
-  it('raises an alarm while another program has the port, and then opens it', async () => {
+  it('raises an alarm while another program has the port, and then opens it', { tags: 'release' }, async () => {
     if ((await probe('10.77.0.2')) === OK) await move('alpha');
     const squat = `import socket, sys, time\nserver = socket.create_server(('', ${PORT}))\nprint('ready', file=sys.stderr, flush=True)\ntime.sleep(60)`;
     const squatter = new BackgroundProcess('ip', python('beta', squat));

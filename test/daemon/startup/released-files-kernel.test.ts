@@ -1,6 +1,9 @@
 /**
  * Passes the files of every release through batond's startup checks, in a network namespace of their own. The daemon is not
  * run any further, because the samples name real watchdogs, disks and fence devices.
+ *
+ * In CI, test/config/released-files.test.ts covers this feature.
+ * @module-tag release
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

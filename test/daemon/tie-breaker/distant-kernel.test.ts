@@ -1,6 +1,10 @@
 /**
  * Two real daemons with the default timing, and a tie-breaker that runs as nobody in another subnet, 50 ms away.
  * `BATON_REPEAT=10 npx vitest run test/daemon/tie-breaker/distant-kernel` repeats each loss ten times.
+ *
+ * In CI, test/simulation/distant-tie-breaker-slow.test.ts and
+ * test/cli/setup/join-running-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

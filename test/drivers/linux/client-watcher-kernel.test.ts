@@ -188,7 +188,7 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     for (const namespace of [node, outside]) namespace.remove();
   });
 
-  it.each(ROWS)('$family: $title', ({ port, wanted }) => {
+  it.each(ROWS)('$family: $title', { tags: 'release' }, ({ port, wanted }) => {
     const found = summarize([...first, ...late], port);
     if (wanted === null) expect(found).toBeNull();
     else expect(found).toMatchObject(wanted);
@@ -210,17 +210,21 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     }
   });
 
-  it('retransmissions are not progress, whether the requests or the answers are lost', async () => {
-    const titles = ['a long-lived connection', 'a long-lived connection to such a port'];
-    filter(node, [`tcp dport ${numberOf(titles[0]!)} drop`]);
-    filter(outside, [`tcp sport ${numberOf(titles[1]!)} drop`]);
-    await sleep(2 * SET_TIMEOUT_MS.active);
-    watcher.drainMessages();
-    const readings = await read(3);
-    expect(titles.flatMap(portsOf).flatMap((port) => readingsOf(readings, port))).toEqual([]);
-  });
+  it(
+    'retransmissions are not progress, whether the requests or the answers are lost',
+    { tags: 'release' },
+    async () => {
+      const titles = ['a long-lived connection', 'a long-lived connection to such a port'];
+      filter(node, [`tcp dport ${numberOf(titles[0]!)} drop`]);
+      filter(outside, [`tcp sport ${numberOf(titles[1]!)} drop`]);
+      await sleep(2 * SET_TIMEOUT_MS.active);
+      watcher.drainMessages();
+      const readings = await read(3);
+      expect(titles.flatMap(portsOf).flatMap((port) => readingsOf(readings, port))).toEqual([]);
+    },
+  );
 
-  it('a port scan and a SYN flood fill no set, and hide no client', async () => {
+  it('a port scan and a SYN flood fill no set, and hide no client', { tags: 'release' }, async () => {
     const idle = portsOf('an idle service')[0]!;
     outside.ip('route add local 10.99.0.0/16 dev lo');
     node.ip(`route add 10.99.0.0/16 via ${PREFIXES.IPv4}${HOST.peer}`);
@@ -244,7 +248,7 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     nft(outside, `${listing}\ndelete table inet baton`);
   });
 
-  it('the gate accepts the rules, and a firewall reload is reported as a gap', async () => {
+  it('the gate accepts the rules, and a firewall reload is reported as a gap', { tags: 'release' }, async () => {
     node.run('nft', 'add table inet other');
     watcher.drainMessages();
     for (let i = 0; i < 2; i++)

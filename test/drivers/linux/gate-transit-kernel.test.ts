@@ -3,6 +3,9 @@
  * node `b` and a guest `c`.
  *
  *   active node b ── eth0  a  inner0 ── guest c
+ *
+ * In CI, test/drivers/linux/gate-kernel.test.ts covers this feature.
+ * @module-tag release
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,3 +1,7 @@
+/**
+ * In CI, test/simulation/scenarios-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { labDirectory } from '../../../drivers/namespaces/names.js';

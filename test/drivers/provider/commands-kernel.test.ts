@@ -120,7 +120,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       expect(api.requests.filter(({ line }) => line.includes('unassign'))).toHaveLength(1);
     });
 
-    it('tell a rate limit from other errors', async () => {
+    it('tell a rate limit from other errors', { tags: 'release' }, async () => {
       api.locks = 1;
       expect(await hetzner()('claim', '4711')).toEqual(failed('locked'));
       expect(await hetzner('203.0.113.99')('holder', '4711')).toEqual(failed('has no floating IP 203.0.113.99'));
@@ -136,7 +136,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       ['a file that others can read', (text: string) => text, 0o640, 'its mode must be 600'],
       ['a line without a name', (text: string) => `${text}${HETZNER_TOKEN}`, 0o600, 'line 4 of'],
       ['a missing CLI', (text: string) => `${text}PATH=/nowhere`, 0o600, 'the Debian package is hcloud-cli'],
-    ])('explain %s without showing the token', async (name, change, mode, text) => {
+    ])('explain %s without showing the token', { tags: 'release' }, async (name, change, mode, text) => {
       writeFileSync(`${folder}/${name}`, change(readFileSync(`${folder}/hetzner.env`, 'utf8')), { mode });
       const answer = await hetzner(undefined, name)('holder', '4711');
       expect(answer).toEqual(failed(text));
@@ -160,7 +160,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       expect(await run('holder', 'eni-2')).toEqual(holder('eni-2'));
     });
 
-    it('report a route and an interface that do not exist, and an ID that may not be looked up', async () => {
+    it('report a route and an interface that do not exist, and an ID that may not be looked up', { tags: 'release' }, async () => {
       const table = { BATON_ROUTE_TABLE: 'rtb-1' };
       expect(await problemsOf('aws-route', '192.168.100.10', 'small.env', 'eni-1 eni-9 i-1', table)).toEqual([
         expect.stringMatching(/^missing=rtb-1 has no route to 192.168.100.10\/32/),
@@ -169,7 +169,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       ]);
     });
 
-    it("try the endpoint's next address within the default timeout if one is silent", async () => {
+    it("try the endpoint's next address within the default timeout if one is silent", { tags: 'release' }, async () => {
       writeFileSync(`${folder}/hosts`, '127.0.0.2 ec2.test\n127.0.0.3 ec2.test\n');
       const drop =
         'table ip silent { chain in { type filter hook input priority 0; ip daddr 127.0.0.2 counter drop; }; }';
@@ -186,9 +186,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     });
   });
 
-  const moto = asRoot && existsSync('/usr/bin/aws') ? findMoto() : { reason: 'needs awscli' };
-
-  describe.skipIf('reason' in moto)(`for AWS ${'reason' in moto ? `(${moto.reason})` : ''}`, () => {
+describe.skipIf(!existsSync('/usr/bin/aws'))('for AWS (needs awscli and micromamba)', { tags: 'release' }, () => {
     const ENDPOINT = 'http://127.0.0.1:8991';
     const THROTTLING_ENDPOINT = 'http://127.0.0.1:8992';
     const THROTTLING_SERVER = `require('http').createServer((_, response) => response.writeHead(503).end(
@@ -214,7 +212,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     beforeAll(async () => {
       const start = (...command: string[]) =>
         servers.push(new BackgroundProcess('ip', ['netns', 'exec', namespace.name, ...command]));
-      start('path' in moto ? moto.path : '', '--host', '127.0.0.1', '--port', '8991');
+      start(findMoto(), '--host', '127.0.0.1', '--port', '8991');
       start(process.execPath, '-e', THROTTLING_SERVER);
       writeFileSync(`${folder}/aws.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=${ENDPOINT}`, { mode: 0o600 });
       writeFileSync(`${folder}/throttled.env`, `${AWS_SETTINGS}AWS_ENDPOINT_URL=${THROTTLING_ENDPOINT}`, {
@@ -233,7 +231,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
         instances.push(id);
         nics.push(await ec2(`DescribeInstances&InstanceId.1=${id}`, 'networkInterfaceId'));
       }
-    }, 180_000);
+    }, 480_000);
     afterAll(() => Promise.all(servers.map((server) => server.stop())));
 
     it('move an Elastic IP to a network interface or an instance', async () => {

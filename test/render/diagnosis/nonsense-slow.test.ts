@@ -1,4 +1,9 @@
-/** Tests that nothing reads baton's own sentences: the same faults lead to the same decisions and advice if all of them are nonsense. */
+/**
+ * Tests that nothing reads baton's own sentences: the same faults lead to the same decisions and advice if all of them are nonsense.
+ *
+ * In CI, test/render/diagnosis/diagnose-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { afterEach, expect, test, vi } from 'vitest';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { describeAlarms } from '../../../src/render/alarm/describe.js';

@@ -1,6 +1,9 @@
 /**
  * Checks that a seed produces a byte-identical trace under another major version of Node. test/slow-setup.ts downloads
  * that version before the suite starts. If the download fails, the test is skipped.
+ *
+ * In CI, test/simulation/explorer/exploration-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

@@ -21,7 +21,7 @@ describe('what a seed generates', () => {
     }
   });
 
-  test('the generator covers many kinds of faults and cluster sizes and types', () => {
+  test('the generator covers many kinds of faults and cluster sizes and types', { tags: 'release' }, () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 300; seed++) {
       const drawn = generateCluster(seed);
@@ -66,27 +66,35 @@ test('the same seed gives a byte-identical trace, and another seed gives a diffe
   expect((await exploreSeed(4)).traceHash).not.toBe(first.traceHash);
 }, 300_000);
 
-test('a random fault simulation saved as a scenario file reproduces the same trace, including mid-step process pauses', async () => {
-  const { story, text } = await exploreSeed(4);
-  expect(story.acts.some(({ fault }) => fault?.startsWith('pause'))).toBe(true);
-  const scenario = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null })), 'seed-4.yaml');
-  const lab = new SimulatorLab({ seed: scenario.world!.seed });
-  let trace = '';
-  lab.destroy = async () => void (trace = lab.trace());
-  await runScenario(scenario, lab);
-  const told = (all: string): string[] =>
-    all.split('\n').filter((line) => /^ *-?\d/.test(line) && !line.includes('"fault":"pause"'));
-  expect(told(trace)).toEqual(told(text));
-}, 300_000);
+test(
+  'a random fault simulation saved as a scenario file reproduces the same trace, including mid-step process pauses',
+  { tags: 'release', timeout: 300_000 },
+  async () => {
+    const { story, text } = await exploreSeed(4);
+    expect(story.acts.some(({ fault }) => fault?.startsWith('pause'))).toBe(true);
+    const scenario = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null })), 'seed-4.yaml');
+    const lab = new SimulatorLab({ seed: scenario.world!.seed });
+    let trace = '';
+    lab.destroy = async () => void (trace = lab.trace());
+    await runScenario(scenario, lab);
+    const told = (all: string): string[] =>
+      all.split('\n').filter((line) => /^ *-?\d/.test(line) && !line.includes('"fault":"pause"'));
+    expect(told(trace)).toEqual(told(text));
+  },
+);
 
-test('a fault that waited for a step of a relay is saved at its actual time, together with the connections', async () => {
-  const { story, text } = await exploreSeed(40, 'relayed-moves');
-  expect(text).toContain('"cause":"switched"');
-  const scenario = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null })), 'seed-40.yaml');
-  const lab = new SimulatorLab({ seed: scenario.world!.seed });
-  let trace = '';
-  lab.destroy = async () => void (trace = lab.trace());
-  await runScenario(scenario, lab);
-  const timed = (all: string): string[] => all.split('\n').filter((line) => /^ *-?\d/.test(line));
-  expect(timed(trace)).toEqual(timed(text));
-}, 300_000);
+test(
+  'a fault that waited for a step of a relay is saved at its actual time, together with the connections',
+  { tags: 'release', timeout: 300_000 },
+  async () => {
+    const { story, text } = await exploreSeed(40, 'relayed-moves');
+    expect(text).toContain('"cause":"switched"');
+    const scenario = parseScenario(formatScenarioYaml(toScenario({ ...story, peace: null })), 'seed-40.yaml');
+    const lab = new SimulatorLab({ seed: scenario.world!.seed });
+    let trace = '';
+    lab.destroy = async () => void (trace = lab.trace());
+    await runScenario(scenario, lab);
+    const timed = (all: string): string[] => all.split('\n').filter((line) => /^ *-?\d/.test(line));
+    expect(timed(trace)).toEqual(timed(text));
+  },
+);

@@ -1,4 +1,9 @@
-/** Tests what simulated operators do at the end of a generated scenario, so that a fenced node is not a dead end. */
+/**
+ * Tests what simulated operators do at the end of a generated scenario, so that a fenced node is not a dead end.
+ *
+ * In CI, test/simulation/explorer/seeds-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

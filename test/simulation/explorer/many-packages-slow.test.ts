@@ -1,4 +1,9 @@
-/** Checks that the explorer reaches the pacing of clusters with many packages. */
+/**
+ * Checks that the explorer reaches the pacing of clusters with many packages.
+ *
+ * In CI, test/core/many-packages-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { expect, onTestFinished, test } from 'vitest';
 import { batchIntervalMs } from '../../../src/core/base/batching.js';
 import { Node } from '../../../src/core/node.js';

@@ -1,4 +1,9 @@
-/** Checks that tolerable network noise stays within the limits of rule S10, however many cables lie between two nodes. */
+/**
+ * Checks that tolerable network noise stays within the limits of rule S10, however many cables lie between two nodes.
+ *
+ * In CI, test/simulation/explorer/seeds-slow.test.ts covers this feature.
+ * @module-tag release
+ */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../drivers/simulator/random.js';
 import { STRATEGIES } from '../../../src/simulation/explorer/strategy-registry.js';

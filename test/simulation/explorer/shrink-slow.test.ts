@@ -72,27 +72,35 @@ test('shrinking keeps only the fault that causes the violation, in a smaller clu
   expect(await reproduceViolation(file, 'S1')).toBeNull();
 }, 900_000);
 
-test('shrinking does not blame a package stop that is undone later, even if the node that received the command is removed', async () => {
-  const acts: RecordedStep[] = [
-    { at: 2500, injectionId: 1, ask: 'alpha: package halt web' },
-    { at: 3000, injectionId: 2, fault: 'switch-mute left' },
-    { at: 6000, injectionId: 3, ask: 'alpha: package start web' },
-  ];
-  const { scenario } = withoutPrivateNets(withoutPackage(STORY, 'mail')!)!;
-  const story = { scenario, acts, peace: { at: 6000, core: NODES, withinMs: 4000 }, until: 10_000 };
-  const small = await shrinkScenario(story, 'L1', 600_000);
-  expect(small!.steps.map(({ fault, ask }) => fault ?? ask).filter(Boolean)).toEqual([
-    'switch-mute left',
-    'beta: package start web',
-  ]);
-}, 900_000);
+test(
+  'shrinking does not blame a package stop that is undone later, even if the node that received the command is removed',
+  { tags: 'release', timeout: 900_000 },
+  async () => {
+    const acts: RecordedStep[] = [
+      { at: 2500, injectionId: 1, ask: 'alpha: package halt web' },
+      { at: 3000, injectionId: 2, fault: 'switch-mute left' },
+      { at: 6000, injectionId: 3, ask: 'alpha: package start web' },
+    ];
+    const { scenario } = withoutPrivateNets(withoutPackage(STORY, 'mail')!)!;
+    const story = { scenario, acts, peace: { at: 6000, core: NODES, withinMs: 4000 }, until: 10_000 };
+    const small = await shrinkScenario(story, 'L1', 600_000);
+    expect(small!.steps.map(({ fault, ask }) => fault ?? ask).filter(Boolean)).toEqual([
+      'switch-mute left',
+      'beta: package start web',
+    ]);
+  },
+);
 
-test('shrinking preserves the original crash instead of replacing it with a configuration error', async () => {
-  const acts: RecordedStep[] = [{ at: 2000, injectionId: 1, ask: 'alpha: link bogus' }];
-  const small = await shrinkScenario({ ...STORY, acts, peace: null, until: 3000 }, 'crash', 600_000);
-  expect(small!.steps.map(({ ask }) => ask)).toEqual(['alpha: link bogus']);
-  expect((await reproduceViolation(small!, 'crash'))?.text).toContain('link bogus');
-}, 900_000);
+test(
+  'shrinking preserves the original crash instead of replacing it with a configuration error',
+  { tags: 'release', timeout: 900_000 },
+  async () => {
+    const acts: RecordedStep[] = [{ at: 2000, injectionId: 1, ask: 'alpha: link bogus' }];
+    const small = await shrinkScenario({ ...STORY, acts, peace: null, until: 3000 }, 'crash', 600_000);
+    expect(small!.steps.map(({ ask }) => ask)).toEqual(['alpha: link bogus']);
+    expect((await reproduceViolation(small!, 'crash'))?.text).toContain('link bogus');
+  },
+);
 
 test('shrinking returns null for a run that violates no invariant', async () => {
   const acts = ACTS.filter(({ fault }) => fault !== 'power-off gamma');

@@ -124,7 +124,7 @@ describe.skipIf(program === undefined)(
     it.each([
       ['wide', WIDE],
       ['narrow', NARROW],
-    ])('an HTML report does not overflow a %s viewport', async (_, viewport) => {
+    ])('an HTML report does not overflow a %s viewport', { tags: 'release' }, async (_, viewport) => {
       const { page } = await opened({ viewport });
       const [content, window] = await page.evaluate<[number, number]>(
         '[document.documentElement.scrollWidth, innerWidth]',
@@ -140,6 +140,7 @@ describe.skipIf(program === undefined)(
       ['dark', 'rgb(20, 23, 28)'],
     ] as const)(
       'in the %s color scheme, an HTML report has the right background and no accessibility violations',
+      { tags: 'release' },
       async (colorScheme, ground) => {
         const { page } = await opened({ colorScheme, bypassCSP: true });
         await page.evaluate(`document.querySelector('.closer').open = true`);
@@ -149,17 +150,21 @@ describe.skipIf(program === undefined)(
       },
     );
 
-    it('a printed HTML report uses the light scheme, clips nothing and hides the search box', async () => {
-      const { page } = await opened({ colorScheme: 'dark', viewport: PAPER });
-      await page.emulateMedia({ media: 'print', colorScheme: 'dark' });
-      expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(255, 255, 255)');
-      expect(await page.evaluate(`getComputedStyle(document.querySelector('.plot')).overflowX`)).toBe('visible');
-      expect(await page.locator('.search').isVisible()).toBe(false);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(PAPER.width);
-      const pdf = await page.pdf({ preferCSSPageSize: true, printBackground: true });
-      expect(pdf.subarray(0, 5).toString()).toBe('%PDF-');
-      await page.context().close();
-    });
+    it(
+      'a printed HTML report uses the light scheme, clips nothing and hides the search box',
+      { tags: 'release' },
+      async () => {
+        const { page } = await opened({ colorScheme: 'dark', viewport: PAPER });
+        await page.emulateMedia({ media: 'print', colorScheme: 'dark' });
+        expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(255, 255, 255)');
+        expect(await page.evaluate(`getComputedStyle(document.querySelector('.plot')).overflowX`)).toBe('visible');
+        expect(await page.locator('.search').isVisible()).toBe(false);
+        expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(PAPER.width);
+        const pdf = await page.pdf({ preferCSSPageSize: true, printBackground: true });
+        expect(pdf.subarray(0, 5).toString()).toBe('%PDF-');
+        await page.context().close();
+      },
+    );
 
     it('an HTML report supports scrolling, expanding a fault and searching by keyboard', async () => {
       const { page } = await opened({ viewport: NARROW });
@@ -178,16 +183,20 @@ describe.skipIf(program === undefined)(
       await page.context().close();
     });
 
-    it('the HTML report of a replay opens without errors or accessibility violations', async () => {
-      const { page, complaints, requests } = await opened({ bypassCSP: true }, replayUrl);
-      expect(await page.locator('figure .chart').first().locator('.flag').count()).toBe(3);
-      expect(await page.locator('figure .chart').first().locator('.away').count()).toBe(1);
-      await page.locator('.closer summary').last().click();
-      expect(await complaintsOfAxe(page)).toEqual([]);
-      expect(complaints).toEqual([]);
-      expect(requests.filter((url) => !url.startsWith('data:'))).toEqual([replayUrl]);
-      await page.context().close();
-    });
+    it(
+      'the HTML report of a replay opens without errors or accessibility violations',
+      { tags: 'release' },
+      async () => {
+        const { page, complaints, requests } = await opened({ bypassCSP: true }, replayUrl);
+        expect(await page.locator('figure .chart').first().locator('.flag').count()).toBe(3);
+        expect(await page.locator('figure .chart').first().locator('.away').count()).toBe(1);
+        await page.locator('.closer summary').last().click();
+        expect(await complaintsOfAxe(page)).toEqual([]);
+        expect(complaints).toEqual([]);
+        expect(requests.filter((url) => !url.startsWith('data:'))).toEqual([replayUrl]);
+        await page.context().close();
+      },
+    );
 
     it('an HTML report shows the time under the mouse pointer', async () => {
       const { page } = await opened({});

@@ -1,6 +1,9 @@
 /**
  * Every version records the scenarios that it shipped. This version must show all recorded events and invent no violation.
  * With a fraction in `BATON_REPEAT`, the seed selects a sample of each version's scenarios.
+ *
+ * In CI, test/simulation/replay/earlier-releases-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,6 +1,9 @@
 /**
  * Records all real daemons in a scenario run on this kernel, and checks that they make the same decisions when replayed
  * together.
+ *
+ * In CI, test/core/io/recording-kernel.test.ts and test/simulation/replay/replay-slow.test.ts cover this feature.
+ * @module-tag release
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -77,16 +77,20 @@ describe('recordings of all nodes', () => {
     expect(report.timeline.map(({ at }) => at)).toEqual(report.timeline.map(({ at }) => at).sort((a, b) => a - b));
   }, 120_000);
 
-  it('a drained move replays without a violation, and without a gap between its two owners', async () => {
-    const to = join(folder, 'drained');
-    await runScenario(loadScenario('move-drained'), new SimulatorLab(), { record: to });
-    const report = await replayRecordings(readdirSync(to).map((name) => join(to, name)));
-    expect(report.recordings.map(({ differs }) => differs)).toEqual([undefined, undefined]);
-    expect(report.violation).toBeUndefined();
-    const holds = report.holds.filter(({ address }) => address === '10.77.0.100');
-    expect(holds.map(({ node }) => node)).toEqual(['alpha', 'beta']);
-    expect(holds[1]!.fromMs).toBe(holds[0]!.toMs);
-  }, 120_000);
+  it(
+    'a drained move replays without a violation, and without a gap between its two owners',
+    { tags: 'release', timeout: 120_000 },
+    async () => {
+      const to = join(folder, 'drained');
+      await runScenario(loadScenario('move-drained'), new SimulatorLab(), { record: to });
+      const report = await replayRecordings(readdirSync(to).map((name) => join(to, name)));
+      expect(report.recordings.map(({ differs }) => differs)).toEqual([undefined, undefined]);
+      expect(report.violation).toBeUndefined();
+      const holds = report.holds.filter(({ address }) => address === '10.77.0.100');
+      expect(holds.map(({ node }) => node)).toEqual(['alpha', 'beta']);
+      expect(holds[1]!.fromMs).toBe(holds[0]!.toMs);
+    },
+  );
 
   it('a replay reports how long each daemon ran and which node held an address, even across a daemon restart', async () => {
     const { runs, holds, setting, endedAt } = await replayRecordings(files);
@@ -148,6 +152,7 @@ describe('recordings of all nodes', () => {
 
 it.each(['cable-pulled', 'nic-renamed', 'gate-given-up', 'fence-earlier'])(
   'the recordings of %s replay without a violation',
+  { tags: 'release', timeout: 120_000 },
   async (name) => {
     const to = join(folder, name);
     await runScenario(loadScenario(name), new SimulatorLab(), { record: to });
@@ -155,7 +160,6 @@ it.each(['cable-pulled', 'nic-renamed', 'gate-given-up', 'fence-earlier'])(
     expect(report.recordings.filter(({ differs }) => differs)).toEqual([]);
     expect(report.violation).toBeUndefined();
   },
-  120_000,
 );
 
 describe('a modified recording', () => {

@@ -1,6 +1,9 @@
 /**
  * Checks that `status`, `what-if` and `audit` predict what really happens when the active node of a package loses
  * power.
+ *
+ * In CI, test/simulation/what-if/what-if-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

@@ -36,7 +36,7 @@ describe('an audit', () => {
     expect(text).toMatch(/\npower-off alpha +web +\d+ ms +alpha → beta\n/);
   });
 
-  it('an audit finds no single point of failure in the corrected sample', async () => {
+  it('an audit finds no single point of failure in the corrected sample', { tags: 'release' }, async () => {
     const report = await runAudit(situationFromSample('cured'), { double: false, jobs: 1 });
     expect(found(report)).toEqual([]);
     expect(report.cautions).toEqual([]);
@@ -45,51 +45,69 @@ describe('an audit', () => {
     expect(auditText(report, noColors).join('\n')).toMatch(/Single points of failure: none/);
   });
 
-  it('an audit recommends a ping target if each node already has a standby NIC on another switch', async () => {
-    const { findings } = await runAudit(sampleSituation(LONE), { double: false, jobs: 1 });
-    expect(findings.find(({ kind }) => kind === 'switch')?.cure).toMatch(
-      /^Add a ping target, such as the router, to network public/,
-    );
-  });
+  it(
+    'an audit recommends a ping target if each node already has a standby NIC on another switch',
+    { tags: 'release' },
+    async () => {
+      const { findings } = await runAudit(sampleSituation(LONE), { double: false, jobs: 1 });
+      expect(findings.find(({ kind }) => kind === 'switch')?.cure).toMatch(
+        /^Add a ping target, such as the router, to network public/,
+      );
+    },
+  );
 
-  it('an audit reports components that are down now, and recommends repair instead of redesign', async () => {
-    const ill = sampleSituation(
-      TWO_SWITCH_CONFIG,
-      [
-        '  private1: { heartbeat: private }\n',
-        '  private1: { heartbeat: private }\n  private2: { heartbeat: private }\n',
-      ],
-      ['address: 10.78.0.1/24 }', 'address: 10.78.0.1/24 }\n    private2: { primary: hb1, address: 10.79.0.1/24 }'],
-      ['address: 10.78.0.2/24 }', 'address: 10.78.0.2/24 }\n    private2: { primary: hb1, address: 10.79.0.2/24 }'],
-    );
-    ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier', 'alpha.eth0': 'carrier' } };
-    const { findings, cautions } = await runAudit(ill, { double: false, jobs: 1 });
-    expect(findings.map(({ cure }) => cure)).toEqual(['Repair alpha.hb0.']);
-    expect(cautions).toEqual([
-      'These components are down now: alpha.hb0, alpha.eth0. The audit assumes that they stay down. Repair them, then run the audit again.',
+  it(
+    'an audit reports components that are down now, and recommends repair instead of redesign',
+    { tags: 'release' },
+    async () => {
+      const ill = sampleSituation(
+        TWO_SWITCH_CONFIG,
+        [
+          '  private1: { heartbeat: private }\n',
+          '  private1: { heartbeat: private }\n  private2: { heartbeat: private }\n',
+        ],
+        ['address: 10.78.0.1/24 }', 'address: 10.78.0.1/24 }\n    private2: { primary: hb1, address: 10.79.0.1/24 }'],
+        ['address: 10.78.0.2/24 }', 'address: 10.78.0.2/24 }\n    private2: { primary: hb1, address: 10.79.0.2/24 }'],
+      );
+      ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier', 'alpha.eth0': 'carrier' } };
+      const { findings, cautions } = await runAudit(ill, { double: false, jobs: 1 });
+      expect(findings.map(({ cure }) => cure)).toEqual(['Repair alpha.hb0.']);
+      expect(cautions).toEqual([
+        'These components are down now: alpha.hb0, alpha.eth0. The audit assumes that they stay down. Repair them, then run the audit again.',
+      ]);
+    },
+  );
+});
+
+it(
+  'an audit reports a currently broken private heartbeat network, whatever the simulations show',
+  { tags: 'release' },
+  async () => {
+    const ill = sampleSituation();
+    ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier' }, holders: { web: 'alpha' } };
+    const { findings } = await runAudit(ill, { double: false, jobs: 1 });
+    expect(findings.map(({ kind, cure }) => [kind, cure])).toEqual([['heartbeat', 'Repair alpha.hb0.']]);
+  },
+);
+
+it(
+  'an audit does not claim that a package survives if it was not running before the fault',
+  { tags: 'release', timeout: 120_000 },
+  async () => {
+    const mail = 'mail: { nodes: [alpha], excludes: [web], resources: [{ address: 10.77.0.110, net: public }] }';
+    const at = sampleSituation(TWO_SWITCH_CONFIG, [
+      'web: { nodes: [alpha, beta]',
+      `${mail}\n  web: { priority: 200, nodes: [alpha]`,
     ]);
-  });
-});
+    const report = await runAudit(at, { double: false, jobs: 1 });
+    expect(report.unjudged).toEqual(['mail']);
+    expect(auditText(report, noColors).join('\n')).toMatch(
+      /Package mail could not be audited, because it does not run/,
+    );
+  },
+);
 
-it('an audit reports a currently broken private heartbeat network, whatever the simulations show', async () => {
-  const ill = sampleSituation();
-  ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier' }, holders: { web: 'alpha' } };
-  const { findings } = await runAudit(ill, { double: false, jobs: 1 });
-  expect(findings.map(({ kind, cure }) => [kind, cure])).toEqual([['heartbeat', 'Repair alpha.hb0.']]);
-});
-
-it('an audit does not claim that a package survives if it was not running before the fault', async () => {
-  const mail = 'mail: { nodes: [alpha], excludes: [web], resources: [{ address: 10.77.0.110, net: public }] }';
-  const at = sampleSituation(TWO_SWITCH_CONFIG, [
-    'web: { nodes: [alpha, beta]',
-    `${mail}\n  web: { priority: 200, nodes: [alpha]`,
-  ]);
-  const report = await runAudit(at, { double: false, jobs: 1 });
-  expect(report.unjudged).toEqual(['mail']);
-  expect(auditText(report, noColors).join('\n')).toMatch(/Package mail could not be audited, because it does not run/);
-}, 120_000);
-
-describe('audited components', () => {
+describe('audited components', { tags: 'release' }, () => {
   it('an audit fails all VLANs of a physical NIC together', () => {
     const shared = sampleSituation(
       TWO_SWITCH_CONFIG,

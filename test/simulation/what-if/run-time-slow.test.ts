@@ -17,16 +17,21 @@ test.each([
   ['drop out alpha.eth0', true],
   ['arbiter-off, power-off alpha', false],
   ['restart alpha', false],
-])('the outcome of "%s" is that of a full-length run (ends early: %s)', async (text, endsEarly) => {
-  const faults = text.split(', ').map((fault) => ({ at: 0, fault }));
-  const run = await simulateFaults(situation, faults);
-  const full = await simulateFaults(situation, faults, { lab: new SimulatorLab() });
-  expect(computeOutcome(situation, run).packages).toEqual(computeOutcome(situation, full).packages);
-  expect(run.report.endedAt < full.report.endedAt).toBe(endsEarly);
-});
+])(
+  'the outcome of "%s" is that of a full-length run (ends early: %s)',
+  { tags: 'release' },
+  async (text, endsEarly) => {
+    const faults = text.split(', ').map((fault) => ({ at: 0, fault }));
+    const run = await simulateFaults(situation, faults);
+    const full = await simulateFaults(situation, faults, { lab: new SimulatorLab() });
+    expect(computeOutcome(situation, run).packages).toEqual(computeOutcome(situation, full).packages);
+    expect(run.report.endedAt < full.report.endedAt).toBe(endsEarly);
+  },
+);
 
 test.each([false, true])(
   'a slow simulation of a change ends at its limit, and shows progress unless the output is JSON (%s)',
+  { tags: 'release' },
   async (isJson) => {
     let now = 0;
     vi.spyOn(performance, 'now').mockImplementation(() => now);

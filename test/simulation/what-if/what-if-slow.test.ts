@@ -46,15 +46,19 @@ describe('what-if', () => {
     expect(timeline.some(({ text }) => /placed alpha → beta \(node-lost\)/.test(text))).toBe(true);
   });
 
-  it('what-if watches a lossy cable until its traffic has moved, and predicts no move for a saturated one', async () => {
-    const causesAfter = async (fault: string): Promise<string[]> =>
-      (await ask(sampleSituation(), fault)).timeline.flatMap(({ entry }) =>
-        entry?.event === 'switch-started' || entry?.event === 'alarm-raised' ? entry.cause : [],
-      );
-    expect(await causesAfter('loss 1% alpha.eth0 out')).toEqual(['lossy', 'link-degraded']);
-    expect(await causesAfter('delay 40ms alpha.eth1')).toContain('path-slow');
-    expect(await causesAfter('saturate out alpha.eth0')).toEqual([]);
-  }, 120_000);
+  it(
+    'what-if watches a lossy cable until its traffic has moved, and predicts no move for a saturated one',
+    { tags: 'release', timeout: 120_000 },
+    async () => {
+      const causesAfter = async (fault: string): Promise<string[]> =>
+        (await ask(sampleSituation(), fault)).timeline.flatMap(({ entry }) =>
+          entry?.event === 'switch-started' || entry?.event === 'alarm-raised' ? entry.cause : [],
+        );
+      expect(await causesAfter('loss 1% alpha.eth0 out')).toEqual(['lossy', 'link-degraded']);
+      expect(await causesAfter('delay 40ms alpha.eth1')).toContain('path-slow');
+      expect(await causesAfter('saturate out alpha.eth0')).toEqual([]);
+    },
+  );
 
   it('what-if predicts a relayed move for an orderly stop, unless the status reports a fallback', async () => {
     const isRelayed = async (noRelays: string[]): Promise<boolean> => {
@@ -71,26 +75,30 @@ describe('what-if', () => {
     expect(mostMs).toBeLessThan(1000);
   }, 120_000);
 
-  it('what-if predicts that a failed health check moves a package, unless it also fails on the other node', async () => {
-    const checked = sampleSituation(TWO_SWITCH_CONFIG, [
-      'nodes: [alpha, beta]',
-      '$&, checks: [{ tcp: 80, every: 200ms, timeout: 100ms }]',
-    ]);
-    const moved = await ask(checked, 'service-off alpha web');
-    expect(moved.packages).toMatchObject([{ before: 'alpha', after: ['beta'] }]);
-    expect(moved.timeline.map(({ text }) => text).join()).toContain('(check-failed)');
-    const failingChecks = [{ node: 'beta', package: 'web', nth: 1, kind: 'optional' } as const];
-    const ill = { ...checked, standing: { ...checked.standing, failingChecks } };
-    expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([
-      { after: ['alpha'], outage: { forGood: 1 }, onDeadService: true },
-    ]);
-    expect(collectAuditWarnings(ill, [])).toContain(
-      'A health check of package web is failing on beta, so the package fails over there only as a last resort.',
-    );
-    await expect(ask(sampleSituation(), 'service-off alpha web')).rejects.toThrow(
-      'no package in this cluster has health checks',
-    );
-  });
+  it(
+    'what-if predicts that a failed health check moves a package, unless it also fails on the other node',
+    { tags: 'release' },
+    async () => {
+      const checked = sampleSituation(TWO_SWITCH_CONFIG, [
+        'nodes: [alpha, beta]',
+        '$&, checks: [{ tcp: 80, every: 200ms, timeout: 100ms }]',
+      ]);
+      const moved = await ask(checked, 'service-off alpha web');
+      expect(moved.packages).toMatchObject([{ before: 'alpha', after: ['beta'] }]);
+      expect(moved.timeline.map(({ text }) => text).join()).toContain('(check-failed)');
+      const failingChecks = [{ node: 'beta', package: 'web', nth: 1, kind: 'optional' } as const];
+      const ill = { ...checked, standing: { ...checked.standing, failingChecks } };
+      expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([
+        { after: ['alpha'], outage: { forGood: 1 }, onDeadService: true },
+      ]);
+      expect(collectAuditWarnings(ill, [])).toContain(
+        'A health check of package web is failing on beta, so the package fails over there only as a last resort.',
+      );
+      await expect(ask(sampleSituation(), 'service-off alpha web')).rejects.toThrow(
+        'no package in this cluster has health checks',
+      );
+    },
+  );
 
   it('what-if injects two faults at different times, and the second acts on the result of the first', async () => {
     const { packages, timeline } = await predictFaultImpact(
@@ -108,7 +116,7 @@ describe('what-if', () => {
     expect(packages[0]).toMatchObject({ before: 'alpha', after: ['beta'], outage: { forGood: 0 } });
   });
 
-  it('what-if reports the range of outages over several simulation runs', async () => {
+  it('what-if reports the range of outages over several simulation runs', { tags: 'release' }, async () => {
     const { packages, rehearsals } = await predictFaultImpact(
       sampleSituation(),
       [{ at: 0, fault: 'power-off alpha' }],
@@ -148,22 +156,26 @@ describe('what-if', () => {
     expect(packages).toMatchObject([{ before: 'beta', after: [null], outage: { forGood: 1 } }]);
   });
 
-  it('what-if can start from the last of three nodes, after the others failed in turn and the voters shrank', async () => {
-    const three = sampleSituation(
-      TWO_SWITCH_CONFIG,
-      [
-        'quorum:',
-        `  gamma:\n    public: { primary: eth0, standby: [eth1], address: 10.77.0.3/24 }\n    private1: { primary: hb0, address: 10.78.0.3/24 }\nquorum:`,
-      ],
-      ['nodes: [alpha, beta]', 'nodes: [alpha, beta, gamma]'],
-    );
-    three.standing = { ...three.standing, lost: ['gamma', 'alpha'], holders: { web: 'beta' } };
-    const { packages, addresses, differs } = await ask(three, 'cut beta.eth1', 'power-off alpha');
-    expect(differs).toEqual([]);
-    expect(packages).toMatchObject([{ before: 'beta', after: ['beta'], outage: { mostMs: 0 } }]);
-    // Those addresses were already down before the fault.
-    expect(addresses).toEqual([]);
-  });
+  it(
+    'what-if can start from the last of three nodes, after the others failed in turn and the voters shrank',
+    { tags: 'release' },
+    async () => {
+      const three = sampleSituation(
+        TWO_SWITCH_CONFIG,
+        [
+          'quorum:',
+          `  gamma:\n    public: { primary: eth0, standby: [eth1], address: 10.77.0.3/24 }\n    private1: { primary: hb0, address: 10.78.0.3/24 }\nquorum:`,
+        ],
+        ['nodes: [alpha, beta]', 'nodes: [alpha, beta, gamma]'],
+      );
+      three.standing = { ...three.standing, lost: ['gamma', 'alpha'], holders: { web: 'beta' } };
+      const { packages, addresses, differs } = await ask(three, 'cut beta.eth1', 'power-off alpha');
+      expect(differs).toEqual([]);
+      expect(packages).toMatchObject([{ before: 'beta', after: ['beta'], outage: { mostMs: 0 } }]);
+      // Those addresses were already down before the fault.
+      expect(addresses).toEqual([]);
+    },
+  );
 
   it.each<[string, ...[string | RegExp, string][]]>([
     ['has the address that the simulated client would use', ['10.77.0.9', '10.77.0.250']],
@@ -175,7 +187,7 @@ describe('what-if', () => {
       ['10.77.0.2/24', '10.77.0.2/29'],
       ['{ address: 10.77.0.100,', '{ address: 10.77.0.4, net: public }, { address: 10.77.0.3,'],
     ],
-  ])('what-if predicts a failover when the arbiter %s', async (_, ...changes) => {
+  ])('what-if predicts a failover when the arbiter %s', { tags: 'release' }, async (_, ...changes) => {
     const { packages } = await ask(sampleSituation(TWO_SWITCH_CONFIG, ...changes), 'power-off alpha');
     expect(packages).toMatchObject([{ before: 'alpha', after: ['beta'], outage: { forGood: 0 } }]);
     expect(packages[0]!.outage.ms).toBeGreaterThan(700);
@@ -205,6 +217,7 @@ describe('what-if', () => {
     ['as failing with a node if no member is external', ['10.77.0.1', '10.77.0.2'], null, /^((?!members).)*$/],
   ])(
     'what-if takes into account that etcd arbiter members on cluster nodes fail with those nodes, and models the arbiter %s',
+    { tags: 'release' },
     async (_, hosts, successor, expected) => {
       const endpoints = `[${hosts.map((host) => `'http://${host}:2379'`).join(', ')}]`;
       const members = sampleSituation(TWO_SWITCH_CONFIG, ["['http://10.77.0.9:2379']", endpoints]);

@@ -1,4 +1,9 @@
-/** Tests which NIC the health stage blames for loss, with default timing. `BATON_REPEAT=288` makes the quiet run last a day. */
+/**
+ * Tests which NIC the health stage blames for loss, with default timing. `BATON_REPEAT=288` makes the quiet run last a day.
+ *
+ * In CI, test/core/health/quality/locate.test.ts covers this feature.
+ * @module-tag release
+ */
 import { describe, expect, test } from 'vitest';
 import * as health from '../../../../src/core/health/monitor.js';
 import { repetitions } from '../../../repetitions.js';

@@ -93,7 +93,7 @@ describe('with a standby interface', () => {
     }
   });
 
-  test('the addresses do not return into periodic bursts', async () => {
+  test('the addresses do not return into periodic bursts', { tags: 'release' }, async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
     await inject('loss 100% alpha.eth0 for 1s every 10s');
     await wait(60);
@@ -101,7 +101,7 @@ describe('with a standby interface', () => {
     expect(moves().at(-1)).toMatch(/alpha.eth1$/);
   });
 
-  test('loss that follows the move moves nothing further, but a failure does', async () => {
+  test('loss that follows the move moves nothing further, but a failure does', { tags: 'release' }, async () => {
     const { inject, heal, nextMove, alarm } = await start(network({ nics: STANDBY }));
     await inject('loss 20% alpha.eth0 out');
     expect(await nextMove(15)).toBe('lossy alpha.eth1');
@@ -113,18 +113,22 @@ describe('with a standby interface', () => {
     expect(await nextMove(1)).toBe('carrier alpha.eth0');
   });
 
-  test('an earlier fault of a standby does not keep the addresses on a lossy primary', async () => {
-    const { inject, heal, wait, nextMove, alarm } = await start(network({ nics: STANDBY }));
-    await inject('loss 20% alpha.eth1 out');
-    await wait(8);
-    expect(await alarm()).toMatch(/^eth1 on alpha/);
-    await heal('loss 20% alpha.eth1 out');
-    await wait(8);
-    await inject('loss 20% alpha.eth0 out');
-    expect(await nextMove(15)).toBe('lossy alpha.eth1');
-  });
+  test(
+    'an earlier fault of a standby does not keep the addresses on a lossy primary',
+    { tags: 'release' },
+    async () => {
+      const { inject, heal, wait, nextMove, alarm } = await start(network({ nics: STANDBY }));
+      await inject('loss 20% alpha.eth1 out');
+      await wait(8);
+      expect(await alarm()).toMatch(/^eth1 on alpha/);
+      await heal('loss 20% alpha.eth1 out');
+      await wait(8);
+      await inject('loss 20% alpha.eth0 out');
+      expect(await nextMove(15)).toBe('lossy alpha.eth1');
+    },
+  );
 
-  test("an operator's choice of the lossy primary holds until that loss has ended", async () => {
+  test("an operator's choice of the lossy primary holds until that loss has ended", { tags: 'release' }, async () => {
     const { lab, inject, heal, wait, nextMove, moves } = await start(network({ nics: STANDBY }));
     await inject('loss 20% alpha.eth0 out');
     expect(await nextMove(15)).toBe('lossy alpha.eth1');
@@ -138,19 +142,23 @@ describe('with a standby interface', () => {
     expect(await nextMove(15)).toBe('lossy alpha.eth1');
   });
 
-  test('an IPv4 link-local address that stays on the primary does not make it look active', async () => {
-    const { lab, inject, wait, nextMove, status } = await start(network({ nics: STANDBY }));
-    const host = lab.network.hosts.get('alpha')!;
-    const common = { family: 4 as const, prefixLength: 24, flags: 0 };
-    addAddress(host, host.nics.get('eth0')!, { ...common, local: '169.254.3.3', scope: 253 });
-    addAddress(host, host.nics.get('eth0')!, { ...common, local: '192.0.2.1', scope: 0 });
-    await inject('loss 20% alpha.eth0 out');
-    expect(await nextMove(15)).toBe('lossy alpha.eth1');
-    await wait(3);
-    expect((await status()).alarms.map(({ text }) => text)).toEqual([expect.stringContaining('has moved to eth1')]);
-  });
+  test(
+    'an IPv4 link-local address that stays on the primary does not make it look active',
+    { tags: 'release' },
+    async () => {
+      const { lab, inject, wait, nextMove, status } = await start(network({ nics: STANDBY }));
+      const host = lab.network.hosts.get('alpha')!;
+      const common = { family: 4 as const, prefixLength: 24, flags: 0 };
+      addAddress(host, host.nics.get('eth0')!, { ...common, local: '169.254.3.3', scope: 253 });
+      addAddress(host, host.nics.get('eth0')!, { ...common, local: '192.0.2.1', scope: 0 });
+      await inject('loss 20% alpha.eth0 out');
+      expect(await nextMove(15)).toBe('lossy alpha.eth1');
+      await wait(3);
+      expect((await status()).alarms.map(({ text }) => text)).toEqual([expect.stringContaining('has moved to eth1')]);
+    },
+  );
 
-  test('a package leaves a node whose standby is no better', async () => {
+  test('a package leaves a node whose standby is no better', { tags: 'release' }, async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
     for (const nic of ['eth0', 'eth1']) await inject(`loss 20% alpha.${nic} out`);
     await wait(20);
@@ -160,13 +168,17 @@ describe('with a standby interface', () => {
   test.each([
     [{ eth0: 'right', eth1: 'left' }, ['lossy alpha.eth1', 'lossy beta.eth1']],
     [STANDBY, []],
-  ])('a lossy trunk is avoided only if the way to the target crosses it: %j', async (nics, expected) => {
-    const { inject, wait, moves, alarm } = await start(network({ nics }));
-    await inject('loss 20% left-right');
-    await wait(25);
-    expect(moves().sort()).toEqual(expected);
-    expect(await alarm()).toContain('The fault is in the trunk between');
-  });
+  ])(
+    'a lossy trunk is avoided only if the way to the target crosses it: %j',
+    { tags: 'release' },
+    async (nics, expected) => {
+      const { inject, wait, moves, alarm } = await start(network({ nics }));
+      await inject('loss 20% left-right');
+      await wait(25);
+      expect(moves().sort()).toEqual(expected);
+      expect(await alarm()).toContain('The fault is in the trunk between');
+    },
+  );
 
   test('reportOnly raises the alarm and moves nothing', async () => {
     const { inject, nextMove, alarm } = await start(network({ nics: STANDBY, net: { quality: { reportOnly: true } } }));
@@ -176,7 +188,7 @@ describe('with a standby interface', () => {
   });
 });
 
-describe('without a standby interface', () => {
+describe('without a standby interface', { tags: 'release' }, () => {
   test('the package moves to a clean node, and fails back after the hold', async () => {
     const { lab, inject, heal, wait, nextMove, alarm } = await start(network({ web: { failback: 'automatic' } }));
     await inject('loss 10% alpha.eth0 in');
@@ -220,26 +232,30 @@ describe('without a standby interface', () => {
   });
 });
 
-test('heartbeats stay on the public network too for as long as the dedicated link is lossy', async () => {
-  const { inject, heal, wait, status } = await start(takeoverNetwork(TIMING, 1, undefined, TWO));
-  const isRerouted = async () => (await status()).paths.some(({ rerouted }) => rerouted);
-  await inject('loss 5% alpha.hb0');
-  await wait(15);
-  for (let i = 0; i < 20; i++) expect(await wait(1).then(isRerouted)).toBe(true);
-  await inject('loss 100% beta.hb0');
-  await wait(1);
-  const alarms = async () => (await status()).alarms.map(({ what }) => what);
-  expect(await alarms()).toContain('rerouted');
-  await heal('loss 100% beta.hb0');
-  await wait(5);
-  expect(await alarms()).not.toContain('rerouted');
-  expect(await isRerouted()).toBe(true);
-  await heal('loss 5% alpha.hb0');
-  await wait(40);
-  expect(await isRerouted()).toBe(false);
-});
+test(
+  'heartbeats stay on the public network too for as long as the dedicated link is lossy',
+  { tags: 'release' },
+  async () => {
+    const { inject, heal, wait, status } = await start(takeoverNetwork(TIMING, 1, undefined, TWO));
+    const isRerouted = async () => (await status()).paths.some(({ rerouted }) => rerouted);
+    await inject('loss 5% alpha.hb0');
+    await wait(15);
+    for (let i = 0; i < 20; i++) expect(await wait(1).then(isRerouted)).toBe(true);
+    await inject('loss 100% beta.hb0');
+    await wait(1);
+    const alarms = async () => (await status()).alarms.map(({ what }) => what);
+    expect(await alarms()).toContain('rerouted');
+    await heal('loss 100% beta.hb0');
+    await wait(5);
+    expect(await alarms()).not.toContain('rerouted');
+    expect(await isRerouted()).toBe(true);
+    await heal('loss 5% alpha.hb0');
+    await wait(40);
+    expect(await isRerouted()).toBe(false);
+  },
+);
 
-test('the effect of a cut trunk includes the clients behind it', async () => {
+test('the effect of a cut trunk includes the clients behind it', { tags: 'release' }, async () => {
   const { inject, wait, status } = await start(network({ nodes: THREE, nics: STANDBY }));
   await inject('trunk left-right');
   await wait(5);

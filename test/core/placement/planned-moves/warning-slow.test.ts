@@ -252,6 +252,7 @@ test('a new coordinator does not restart the time that a planned move waits for 
 
 test.each([1, 2, 3])(
   'seed %i: every move warning is followed by a final notice, even if the coordinator restarts',
+  { tags: 'release' },
   async (seed) => {
     const { lab, told, pass, listen, strike, holders, coordinator } = await startCluster({}, seed);
     const restarted = await coordinator();

@@ -128,7 +128,7 @@ describe('verification of announcements by peers', () => {
     expect(bench.events('announce-confirmed')).toHaveLength(1);
   });
 
-  it('a large number of addresses is verified in batches, one request at a time', () => {
+  it('a large number of addresses is verified in batches, one request at a time', { tags: 'release' }, () => {
     const many = Array.from({ length: 100 }, (_, i) => `10.77.1.${i}`);
     const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)] }).start();
     bench.peers = ['beta', 'gamma', 'delta'];
@@ -142,16 +142,20 @@ describe('verification of announcements by peers', () => {
     expect(bench.events('announce-confirmed')).toHaveLength(1);
   });
 
-  it('with announceRate, verification asks one peer about a few addresses at a time, because the active node must answer every probe', () => {
-    const many = Array.from({ length: 100 }, (_, i) => `10.77.1.${i}`);
-    const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)], announceRate: 10 }).start();
-    bench.peers = ['beta', 'gamma', 'delta'];
-    bench.grant({ web: 5 });
-    bench.pass(4999);
-    const asked = bench.sentToPeers.map(({ part }) => decodeProbeRequest(part.bytes)!.addresses.length);
-    expect(asked.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(5 * (10 / 3) + 3);
-    expect(asked.length).toBeGreaterThan(3);
-  });
+  it(
+    'with announceRate, verification asks one peer about a few addresses at a time, because the active node must answer every probe',
+    { tags: 'release' },
+    () => {
+      const many = Array.from({ length: 100 }, (_, i) => `10.77.1.${i}`);
+      const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)], announceRate: 10 }).start();
+      bench.peers = ['beta', 'gamma', 'delta'];
+      bench.grant({ web: 5 });
+      bench.pass(4999);
+      const asked = bench.sentToPeers.map(({ part }) => decodeProbeRequest(part.bytes)!.addresses.length);
+      expect(asked.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(5 * (10 / 3) + 3);
+      expect(asked.length).toBeGreaterThan(3);
+    },
+  );
 
   it('the alarm for an unconfirmed announcement clears when the package stops', () => {
     const bench = new FloatingBench({ packages: [packageWithAddresses('web', FLOATING_V4)] }).start();
@@ -353,6 +357,7 @@ describe('address conflicts', () => {
     [500, 10, 1],
   ])(
     'with %d addresses and announceRate %s, the active node sends %d conflict probes per second',
+    { tags: 'release' },
     (count, announceRate, aSecond) => {
       const many = Array.from({ length: count }, (_, i) => `10.77.${1 + (i >> 8)}.${i & 255}`);
       const bench = running({

@@ -1,6 +1,9 @@
 /**
  * Tests floating addresses under any order of lease grants and losses, cluster state changes, a stalled netlink worker
  * or gate, failures, tampering and crashes.
+ *
+ * In CI, test/core/takeover/floating/floating.test.ts covers this feature.
+ * @module-tag release
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

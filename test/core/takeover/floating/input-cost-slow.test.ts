@@ -1,6 +1,9 @@
 /**
  * No input from the network may cost work for every address, because the number of such inputs grows with the addresses
  * too. Each test compares a package of few addresses with one of many.
+ *
+ * In CI, test/core/takeover/floating/many-addresses-slow.test.ts covers this feature.
+ * @module-tag release
  */
 import { beforeAll, expect, test, vi } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';

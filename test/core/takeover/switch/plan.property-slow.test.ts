@@ -1,3 +1,7 @@
+/**
+ * In CI, test/core/takeover/switch/local-switch.test.ts covers this feature.
+ * @module-tag release
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Route } from '../../../../src/core/input.js';
