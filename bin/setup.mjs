@@ -104,6 +104,8 @@ const TO_TEST = {
   groff: 'groff-base',
   hcloud: 'hcloud-cli',
   '/usr/bin/aws': 'awscli',
+  mkdocs: 'mkdocs',
+  '/usr/share/doc/mkdocs-material': 'mkdocs-material',
 };
 const TO_RELEASE = {
   lintian: 'lintian',
@@ -120,8 +122,6 @@ const TO_RELEASE = {
   runc: 'runc',
   '/usr/lib/python3/dist-packages/dotenv': 'python3-dotenv',
   'qemu-system-aarch64': 'qemu-system-arm',
-  mkdocs: 'mkdocs',
-  '/usr/share/doc/mkdocs-material': 'mkdocs-material',
 };
 
 /** The tools that this run needs, why it needs them, and what happens without them. */

@@ -325,6 +325,28 @@ describe('names and comments', () => {
   });
 });
 
+describe('the test kit', () => {
+  const filesWith = (pattern: RegExp): string[] =>
+    tests.filter((path) => path !== 'test/tidy.test.ts' && pattern.test(textOf(path)));
+
+  test('only the kit creates temporary directories', () => {
+    expect(filesWith(/\bmkdtemp/)).toEqual(['test/kit/directory.ts']);
+  });
+
+  test('only the kit runs ip to create a namespace, apart from shell scripts and a benchmark that does so as load', () => {
+    expect(filesWith(/'netns',\s+'add'|(?<!ip )netns add/)).toEqual([
+      'test/bench/gate-bench.ts',
+      'test/kit/namespace.ts',
+    ]);
+  });
+
+  test('only the kit has a general function that sleeps until a condition holds', () => {
+    const sleepingHelper =
+      /^(?:export )?async function (?:until|waitUntil|waitFor|eventually|poll)\b(?:(?!^\}$)[^])*\bsleep\(/m;
+    expect(filesWith(sleepingHelper)).toEqual(['test/kit/wait.ts']);
+  });
+});
+
 describe('required listings', () => {
   const listed = [...textOf('scenarios/README.md').matchAll(/\(([a-z-]+\/[a-z0-9-]+)\.yaml\)/g)].map(
     (match) => match[1]!,

@@ -1,6 +1,7 @@
 /** Runs the resources of an NFS sample under Pacemaker, with the same agents, parameters, order and node timeout. */
 import { parse } from 'yaml';
-import { waitUntil } from '../vm/recipe/host.js';
+import { waitUntil } from '../kit/wait.js';
+import { GUEST_PATIENCE } from '../vm/recipe/host.js';
 import { LAB_MONITOR_INTERVAL, LAB_TIMING, type RecipeLab } from '../vm/recipe/lab.js';
 import type { ClusterManager } from '../vm/recipe/nfs-site.js';
 
@@ -61,10 +62,14 @@ function configuration(sample: string): string {
 
 async function waitUntilReady(lab: RecipeLab): Promise<void> {
   const [alpha] = lab.servers;
-  await waitUntil('Pacemaker is ready', async () => {
-    const { text } = await alpha.try('sleep 3; crm_mon -1');
-    return /Online: \[ alpha beta \]/.test(text) && /nfsnotify.*Started/.test(text);
-  });
+  await waitUntil(
+    'Pacemaker is ready',
+    async () => {
+      const { text } = await alpha.try('sleep 3; crm_mon -1');
+      return /Online: \[ alpha beta \]/.test(text) && /nfsnotify.*Started/.test(text);
+    },
+    GUEST_PATIENCE,
+  );
   await alpha.run('crm_resource --wait');
 }
 
@@ -77,8 +82,10 @@ export const PACEMAKER: ClusterManager = {
     });
     await Promise.all(start);
     const [alpha] = lab.servers;
-    await waitUntil('Pacemaker has elected a leader', () =>
-      alpha.succeeds('sleep 3; crmadmin --dc_lookup --timeout 2s'),
+    await waitUntil(
+      'Pacemaker has elected a leader',
+      () => alpha.succeeds('sleep 3; crmadmin --dc_lookup --timeout 2s'),
+      GUEST_PATIENCE,
     );
     await alpha.write('/root/cib.xml', configuration(sample));
     await alpha.run('cibadmin --replace --scope configuration --xml-file /root/cib.xml');

@@ -75,11 +75,6 @@ cp '${fileURLToPath(new URL('docs/batond.service', packageRoot()))}' etc/systemd
 mkdir old; pivot_root . old; umount -l /old
 exec env -i container=lxc /usr/bin/setpriv --bounding-set -sys_module,-sys_time,-sys_boot,-sys_rawio ${SYSTEMD} --unit=basic.target`;
 
-/** Waits until the condition holds, and throws an error if that takes more than a minute. */
-export async function waitUpToAMinute(what: string, condition: () => unknown): Promise<void> {
-  await waitUntil(what, condition);
-}
-
 let count = 0;
 
 export class IsolatedSystemd {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../../packaging/tools.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { AnsibleController } from './ansible-controller.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import type { DebianMachine } from './machine.js';
@@ -46,7 +46,7 @@ async function isRefused(site: DebianTestSite, reason: RegExp, undo?: () => void
   await controller.playFails(reason, [], variables);
   undo?.();
   assert.deepEqual(servers.map(files), before);
-  for (const on of servers) await waitUpToAMinute('the cluster is healthy', () => on.try('baton status --check').ok);
+  for (const on of servers) await waitUntil('the cluster is healthy', () => on.try('baton status --check').ok);
 }
 
 export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
@@ -92,7 +92,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller.admit(witness, '10.77.0.9');
     const undo = controller.edit('inventory.yml', 'hosts: {}', 'hosts: { witness: { ansible_host: 10.77.0.9 } }');
     const result = await withoutLoss(site, () => controller.play());
-    await waitUpToAMinute('the tie-breaker votes', () => site.alpha.run('baton status').includes('beta, the arbiter'));
+    await waitUntil('the tie-breaker votes', () => site.alpha.run('baton status').includes('beta, the arbiter'));
     // The later steps expect a plain pair.
     undo();
     await controller.play();

@@ -1,8 +1,14 @@
-/** Tests `baton cutover` under a real systemd, with Debian's own units for keepalived and HAProxy. */
+/**
+ * Tests `baton cutover` under a real systemd, with Debian's own units for keepalived and HAProxy.
+ *
+ * In CI, test/cli/setup/gateway-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { hasSystemd, waitUpToAMinute } from '../daemon/systemd.js';
+import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { waitUntil } from '../kit/wait.js';
 import { bootKeepalivedPair, cutOver, underClients } from './cutover-rounds.js';
 import { LoadBalancerPair } from './load-balancers.js';
 
@@ -48,11 +54,11 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
       }
     });
     expect(await master.runAsync(STATES)).toBe('');
-    await waitUpToAMinute('keepalived has started as backup', async () => (await backup.runAsync(STATES)) === 'BACKUP');
+    await waitUntil('keepalived has started as backup', async () => (await backup.runAsync(STATES)) === 'BACKUP');
     for (const client of clients) expect(client).toMatchObject({ lost: 0, isConnectionAlive: true });
     // A stop would not do, because systemd can kill the script before it has written anything.
     await master.runAsync('ip link set eth0 down');
-    await waitUpToAMinute('keepalived runs its script again', async () => (await master.runAsync(STATES)) !== '');
+    await waitUntil('keepalived runs its script again', async () => (await master.runAsync(STATES)) !== '');
     expect(await master.runAsync(STATES)).toBe('FAULT');
   },
 );

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { type LoadBalancerPair, VIRTUAL_IPS } from './load-balancers.js';
 import type { DebianMachine } from './machine.js';
 import { countLostPings, type PingLoss } from './ping-loss.js';
@@ -33,10 +33,7 @@ export async function holdersOf(pair: LoadBalancerPair, address: string): Promis
 /** Boots the pair, and returns keepalived's master and its backup. */
 export async function bootKeepalivedPair(pair: LoadBalancerPair): Promise<[DebianMachine, DebianMachine]> {
   await Promise.all(pair.nodes.map((node) => pair.boot(node)));
-  await waitUpToAMinute(
-    'keepalived has one master',
-    async () => (await holdersOf(pair, VIRTUAL_IPS.ipv6)).length === 1,
-  );
+  await waitUntil('keepalived has one master', async () => (await holdersOf(pair, VIRTUAL_IPS.ipv6)).length === 1);
   const [alpha, beta] = pair.nodes;
   return (await holdersOf(pair, VIRTUAL_IPS.ipv6))[0] === alpha.name ? [alpha, beta] : [beta, alpha];
 }

@@ -1,10 +1,16 @@
-/** Tests a drain under a real systemd, with the shipped units and with Debian's own units for HAProxy and ifupdown. */
+/**
+ * Tests a drain under a real systemd, with the shipped units and with Debian's own units for HAProxy and ifupdown.
+ *
+ * In CI, test/daemon/relayed-move-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { hasSystemd, waitUpToAMinute } from '../daemon/systemd.js';
+import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { waitUntil } from '../kit/wait.js';
 import { LoadBalancerPair, VIRTUAL_IPS } from './load-balancers.js';
 
 const hasServers = ['/usr/sbin/haproxy', '/sbin/ifup'].every(existsSync);
@@ -20,7 +26,7 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     onTestFinished(() => pair.remove());
     const { alpha, beta, lan } = pair.site;
     await Promise.all(pair.nodes.map((node) => pair.boot(node)));
-    await waitUpToAMinute('web runs on alpha, and beta is ready', async () => {
+    await waitUntil('web runs on alpha, and beta is ready', async () => {
       return (await alpha.tryAsync('baton status --check && baton package move web --to alpha')).ok;
     });
     const client = spawn('ip', ['netns', 'exec', lan.name, process.execPath, '-e', CLIENT]);
@@ -32,10 +38,10 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
     expect(await request()).not.toContain('connection: close');
 
     const shutdown = pair.shutDown(alpha);
-    await waitUpToAMinute('beta shows the drain', async () =>
+    await waitUntil('beta shows the drain', async () =>
       (await beta.runAsync('baton status')).includes('web is draining: 1 connection remains on alpha'),
     );
-    await waitUpToAMinute('onDrain has reloaded HAProxy', async () =>
+    await waitUntil('onDrain has reloaded HAProxy', async () =>
       (await alpha.runAsync('journalctl --unit haproxy')).includes('Proxy web stopped'),
     );
     // Only the old worker process on alpha closes a connection after its response.

@@ -8,8 +8,8 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import { parseTutorial } from '../docs/tutorial-steps.js';
+import { waitUntil } from '../kit/wait.js';
 import { serveByHand } from './guide-by-hand.js';
 import { GuideSite } from './guide-site.js';
 import { ADDRESS, type DebTestStep } from './life-cycle.js';
@@ -48,7 +48,7 @@ const linesOf = ({ folder }: DebianTestSite, log: string): string[] =>
 /** Waits for the request that is in progress, and returns the results of all requests so far. */
 async function finishedRequests(site: DebianTestSite): Promise<string[]> {
   const { length } = linesOf(site, 'requests');
-  await waitUpToAMinute('the client finishes a request', () => linesOf(site, 'requests').length > length);
+  await waitUntil('the client finishes a request', () => linesOf(site, 'requests').length > length);
   return linesOf(site, 'requests');
 }
 

@@ -1,7 +1,7 @@
 /** Tests the life cycle of the Debian package on two servers. Each step depends on the previous ones. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import type { DebianMachine } from './machine.js';
 import type { DebianTestSite } from './site.js';
 
@@ -39,7 +39,7 @@ export const serves = (on: DebianMachine): boolean =>
   on.try(`ip -o address | grep -F ' ${ADDRESS}/'; mountpoint /mnt; pidof sleep`).ok;
 
 export async function waitUntilHealthy(on: DebianMachine): Promise<void> {
-  await waitUpToAMinute(`baton status --check on ${on.name}`, async () => {
+  await waitUntil(`baton status --check on ${on.name}`, async () => {
     await sleep(500);
     return on.try('baton status --check').ok;
   });
@@ -55,7 +55,7 @@ export async function formCluster({ alpha, beta }: DebianTestSite): Promise<void
   alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
   beta.run('baton join alpha');
   for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
-  await waitUpToAMinute('alpha serves', () => serves(alpha));
+  await waitUntil('alpha serves', () => serves(alpha));
   await waitUntilHealthy(alpha);
   alpha.run('baton test');
 }
@@ -104,7 +104,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     assert.match(beta.try('runuser -u nobody -- baton apply').text, /root/);
     const { sent, lost } = await site.pingDuring(ADDRESS, async () => {
       beta.run('systemctl reload batond');
-      await waitUpToAMinute('alpha has written it', () => alpha.try(`grep -F ${ADDED} /etc/baton/cluster.yaml`).ok);
+      await waitUntil('alpha has written it', () => alpha.try(`grep -F ${ADDED} /etc/baton/cluster.yaml`).ok);
     });
     alpha.run(`ip -o address | grep -F ' ${ADDED}/'; systemctl reload batond`);
     assert.equal(alpha.run('pidof sleep'), program);
@@ -137,7 +137,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
 
   async 'the keeper of the previous version can still stop its programs'({ alpha, beta }) {
     alpha.run('baton package move web --to beta');
-    await waitUpToAMinute('beta serves', () => serves(beta));
+    await waitUntil('beta serves', () => serves(beta));
     assert(!alpha.try('mountpoint /mnt || pidof sleep').ok);
   },
 
@@ -153,7 +153,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
     beta.run('apt-get remove -y baton; test -d /var/lib/baton; test ! -e /usr/lib/baton');
     assert.equal(show(beta, 'ActiveState'), 'inactive');
     assert.doesNotMatch(beta.run('nft list tables'), /baton/);
-    await waitUpToAMinute('alpha serves', () => serves(alpha));
+    await waitUntil('alpha serves', () => serves(alpha));
     beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`);
     await waitUntilHealthy(beta);
   },
@@ -168,7 +168,7 @@ export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
         '/etc/baton',
       );
       assert.doesNotMatch(on.run('nft list tables'), /baton/);
-      await waitUpToAMinute('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
+      await waitUntil('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
     }
   },
 };

@@ -4,11 +4,11 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmdirSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
+import { createTempDirectory } from '../kit/directory.js';
 import type { DebianMachine } from './machine.js';
 import { PAIR_SERVICES, type PairService, type PairServiceName } from './pair-services.js';
 import { DebianTestSite } from './site.js';
@@ -78,7 +78,7 @@ systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service sy
 export class LoadBalancerPair {
   readonly site: DebianTestSite;
   readonly nodes: readonly [DebianMachine, DebianMachine];
-  readonly #folder = mkdtempSync(join(tmpdir(), 'baton-load-balancers-'));
+  readonly #folder = createTempDirectory('load-balancers');
 
   constructor(program: 'baton' | 'keepalived', serviceName: PairServiceName = 'haproxy') {
     const service = PAIR_SERVICES[serviceName];

@@ -6,7 +6,8 @@ import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_proces
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { processName, CGROUP2_MOUNT, waitUpToAMinute } from '../daemon/systemd.js';
+import { processName, CGROUP2_MOUNT } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 
 export interface DebianMachineOptions {
   name: string;
@@ -108,7 +109,7 @@ export class DebianMachine {
 
   async boot(): Promise<void> {
     this.powerOn();
-    await waitUpToAMinute(`${this.name} boots`, async () => {
+    await waitUntil(`${this.name} boots`, async () => {
       if (!this.isOn) throw new Error(`${this.name} does not boot; see above`);
       return /running|degraded/.test((await this.tryAsync('systemctl is-system-running --wait')).text);
     });
@@ -161,6 +162,6 @@ export class DebianMachine {
     this.#outer = null;
     if (outer.kill('SIGKILL')) await once(outer, 'exit');
     const remove = `[ ! -d ${this.#group} ] || find ${this.#group} -depth -type d -exec rmdir {} +`;
-    await waitUpToAMinute('its control groups go', () => spawnSync('sh', ['-c', remove]).status === 0);
+    await waitUntil('its control groups go', () => spawnSync('sh', ['-c', remove]).status === 0);
   }
 }

@@ -1,6 +1,6 @@
 /** Counts lost pings with the native prober. ping(8) cannot keep an interval of one millisecond. */
 import { compileProber, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 
 /** The prober counts a ping as lost when it has sent this many more. */
 const COUNTED_AFTER_PINGS = 1024;
@@ -28,11 +28,11 @@ export async function countLostPings(
       return { address, sent, answered, lost };
     });
   try {
-    await waitUpToAMinute('every address answers', () => counts().every(({ answered }) => answered > 0));
+    await waitUntil('every address answers', () => counts().every(({ answered }) => answered > 0));
     await during();
     const atEnd = counts();
     // The margin covers the pings that were sent after the prober's last report.
-    await waitUpToAMinute('the last pings are counted', () =>
+    await waitUntil('the last pings are counted', () =>
       counts().every(({ sent }, i) => sent > atEnd[i]!.sent + 1.5 * COUNTED_AFTER_PINGS),
     );
     const seconds = (performance.now() - begun) / 1000;

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packageRoot } from '../../src/config/version.js';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import { parseSection, type QuickStartInstruction } from './quick-start-text.js';
 import type { DebianTestSite } from './site.js';
@@ -18,7 +18,7 @@ async function request({ lan }: DebianTestSite, line: string, expected: string):
   // The time limit ends a connection attempt that would otherwise wait for a TCP retransmission.
   const args = ['netns', 'exec', lan.name, 'timeout', '0.3', 'sh', '-c', line];
   const options = { encoding: 'utf8', env: { PATH: process.env['PATH'] } } as const;
-  await waitUpToAMinute(line, () => spawnSync('ip', args, options).stdout.trim() === expected);
+  await waitUntil(line, () => spawnSync('ip', args, options).stdout.trim() === expected);
   return `${expected} answers after ${((performance.now() - begun) / 1000).toFixed(1)} s`;
 }
 

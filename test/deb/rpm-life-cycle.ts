@@ -3,7 +3,7 @@
  * checked, because rpm does not know Debian's packages.
  */
 import assert from 'node:assert/strict';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { ADDRESS, DEB_VERSIONS, formCluster, homeOfDaemon, serves, show, waitUntilHealthy } from './life-cycle.js';
 import type { DebTestStep } from './life-cycle.js';
 
@@ -41,7 +41,7 @@ export const RPM_STEPS: Record<string, DebTestStep> = {
   async 'erasing the RPM moves the service to the other node, and keeps the configuration'({ alpha, beta }) {
     assert.match(alpha.run('rpm --erase baton'), /were kept/);
     assert.doesNotMatch(alpha.run('nft list tables'), /baton/);
-    await waitUpToAMinute('beta serves', () => serves(beta));
+    await waitUntil('beta serves', () => serves(beta));
     assert.equal(alpha.run('find /etc /usr -name "*baton*" -prune'), '/etc/baton');
   },
 };

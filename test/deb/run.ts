@@ -1,11 +1,11 @@
 /** `npm run test:deb -- [PART...]`: builds the Debian package, checks it with lintian, and tests it on two servers. */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PackagingError } from '../../packaging/packaging-error.js';
 import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { DEB_VERSIONS } from './life-cycle.js';
 import { DEB_PARTS, PART_NICS } from './parts.js';
 import { buildDeb, buildRpm, debianRoot } from './root.js';
@@ -50,13 +50,13 @@ async function main(): Promise<void> {
     ...(parts.includes('ansible') && { 'ansible-playbook': 'ansible-core', ssh: 'openssh-client' }),
     ...(needsLintian && { lintian: 'lintian' }),
   });
-  const folder = mkdtempSync(join(tmpdir(), 'baton-deb-test-'));
+  const folder = createTempDirectory('deb-test');
   const suite = process.env['BATON_DEB_SUITE'] ?? 'bookworm';
   const shared = join(folder, 'shared');
   let site: DebianTestSite | undefined;
   const cleanUp = async (): Promise<void> => {
     await site?.remove();
-    rmSync(folder, { recursive: true, force: true });
+    removeDirectory(folder);
   };
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void cleanUp().then(() => process.exit(1)));
   try {

@@ -5,7 +5,7 @@
  * Proves: docs/samples/checks.yaml, docs/samples/keepalived.yaml, docs/samples/agent
  */
 import assert from 'node:assert/strict';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
 import type { DebianMachine } from './machine.js';
 import { follow } from './quick-start.js';
@@ -38,7 +38,7 @@ echo '    exclusive: false'`;
 let servers: DebianMachine[];
 
 function waitUntilHealthy(server: DebianMachine): Promise<void> {
-  return waitUpToAMinute('the cluster is healthy', async () => (await server.tryAsync('baton status --check')).ok);
+  return waitUntil('the cluster is healthy', async () => (await server.tryAsync('baton status --check')).ok);
 }
 
 /** Starts a new cluster with the file that `command` prints, and brings the package to alpha. */
@@ -83,7 +83,7 @@ export const SAMPLE_STEPS: Record<string, DebTestStep> = {
     const lastState = (server: DebianMachine): string => server.try('tail -n 1 /run/notified').text;
     const expectActive = async (active: DebianMachine, standby: DebianMachine): Promise<void> => {
       for (const address of ['10.77.0.100', '10.77.0.101']) await expectAnswer(site, active.name, address);
-      await waitUpToAMinute('the script runs', () => lastState(active) === 'MASTER' && lastState(standby) === 'BACKUP');
+      await waitUntil('the script runs', () => lastState(active) === 'MASTER' && lastState(standby) === 'BACKUP');
     };
     await startCluster(site, `cat ${EXAMPLES}/keepalived.yaml`);
     await expectAnswer(site, 'alpha');

@@ -6,8 +6,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import { Namespace } from '../drivers/linux/inside.js';
+import { waitUntil } from '../kit/wait.js';
 import { DebianMachine } from './machine.js';
 
 export class DebianTestSite {
@@ -108,7 +108,7 @@ export class DebianTestSite {
   /** Runs `systemctl reboot`, and waits until the machine has shut down. It stays off. */
   async shutDown(machine: DebianMachine): Promise<void> {
     await machine.tryAsync('systemctl reboot');
-    await waitUpToAMinute(`${machine.name} shuts down`, () => !machine.isOn);
+    await waitUntil(`${machine.name} shuts down`, () => !machine.isOn);
     await this.cutPower(machine);
   }
 

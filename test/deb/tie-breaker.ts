@@ -1,6 +1,6 @@
 /** Gives a running pair a tie-breaker on a third server in another subnet, with `baton join` and the shipped unit. */
 import assert from 'node:assert/strict';
-import { waitUpToAMinute } from '../daemon/systemd.js';
+import { waitUntil } from '../kit/wait.js';
 import { DEB_VERSIONS, debPathPattern, homeOfDaemon, show, waitUntilHealthy, type DebTestStep } from './life-cycle.js';
 import type { DebianMachine } from './machine.js';
 import type { DebianTestSite } from './site.js';
@@ -17,11 +17,11 @@ let gamma: DebianMachine;
 
 const serves = (on: DebianMachine): boolean => on.try("ip -o address | grep -F ' 10.77.0.100/'").ok;
 const waitForOutput = (on: DebianMachine, line: string, pattern: RegExp): Promise<void> =>
-  waitUpToAMinute(`${line} on ${on.name} prints ${pattern}`, () => pattern.test(on.try(line).text));
+  waitUntil(`${line} on ${on.name} prints ${pattern}`, () => pattern.test(on.try(line).text));
 
 /** Waits until the tie-breaker holds a record and the nodes have no alarm. */
 async function waitUntilVoting({ alpha, beta }: DebianTestSite): Promise<void> {
-  await waitUpToAMinute('the tie-breaker has a record', () => gamma.try(`grep -q '"value":"' ${STATE}/*.record`).ok);
+  await waitUntil('the tie-breaker has a record', () => gamma.try(`grep -q '"value":"' ${STATE}/*.record`).ok);
   for (const on of [alpha, beta]) {
     await waitForOutput(on, 'baton status', /arbiter \(tie-breaker\) reachable/);
     await waitUntilHealthy(on);
@@ -54,7 +54,7 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml`);
     beta.run('baton join alpha');
     for (const on of [alpha, beta]) on.run('systemctl enable --now batond');
-    await waitUpToAMinute('alpha serves', () => serves(alpha));
+    await waitUntil('alpha serves', () => serves(alpha));
   },
 
   async 'one join starts the tie-breaker and activates it, without downtime'(site) {
@@ -102,7 +102,7 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     await waitUntilVoting(site);
     gamma.run(`cp ${STATE}/tie-breaker.record backup`);
     alpha.run('baton package move web --to beta; baton package move web --to alpha');
-    await waitUpToAMinute('the record changes', () => !gamma.try(`cmp backup ${STATE}/tie-breaker.record`).ok);
+    await waitUntil('the record changes', () => !gamma.try(`cmp backup ${STATE}/tie-breaker.record`).ok);
     gamma.run(`systemctl stop ${UNIT}; cat backup > ${STATE}/tie-breaker.record; systemctl start ${UNIT}`);
     const statuses = 'baton status; ssh alpha baton status';
     await waitForOutput(site.beta, statuses, /restored from an older backup[^]*baton arbiter clear --force/);
@@ -136,7 +136,7 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
     await waitUntilVoting(site);
     assert.notEqual(homeOfDaemon(gamma, UNIT), before);
     await site.cutPower(site.alpha);
-    await waitUpToAMinute('beta serves', () => serves(site.beta));
+    await waitUntil('beta serves', () => serves(site.beta));
   },
 
   async 'removal stops the tie-breaker, and a purge deletes its record'() {

@@ -1,11 +1,11 @@
 /** Builds the manual's site with Debian's MkDocs, and opens it from the disk in a browser that has no network. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM_PATH, launchBrowser, pageOverflowPx, PHONE_VIEWPORT } from '../companion/console/browser.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { manualPages, REPOSITORY_ROOT } from './markdown.js';
 
 const HAS_MKDOCS = spawnSync('mkdocs', ['--version']).status === 0;
@@ -16,10 +16,10 @@ describe.skipIf(!HAS_MKDOCS || CHROMIUM_PATH === undefined)('the site (needs mkd
   const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
 
   beforeAll(() => {
-    site = mkdtempSync(join(tmpdir(), 'baton-site-'));
+    site = createTempDirectory('site');
     execFileSync('npm', ['run', 'docs:site', '--', '--quiet', '--site-dir', site], { cwd: REPOSITORY_ROOT });
   }, 120_000);
-  afterAll(() => rmSync(site, { recursive: true, force: true }));
+  afterAll(() => removeDirectory(site));
 
   test('each page has as many code blocks, tables and list items as its Markdown', () => {
     for (const { path, prose, blocks } of manualPages()) {

@@ -1,9 +1,9 @@
 /** Types a page's commands and edits into the servers, and compares the output with the page. BATON_DEB_VERBOSE=1 prints all output. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { waitUpToAMinute } from '../daemon/systemd.js';
 import type { CommandOutcome, DebianMachine } from '../deb/machine.js';
 import type { Namespace } from '../drivers/linux/inside.js';
+import { waitUntil } from '../kit/wait.js';
 import { applyDiff, missingSampleLines, type TypedStep } from './tutorial-steps.js';
 
 /** A reader repeats these commands until they show the expected state. All others must succeed at once. */
@@ -49,7 +49,7 @@ export class TutorialReader {
       transcript = [`${host}# ${line}`, text, ...missing].join('\n');
       return ok && missing.length === 0;
     };
-    if (READ_ONLY.test(line)) await waitUpToAMinute(line, matches).catch(() => assert.fail(transcript));
+    if (READ_ONLY.test(line)) await waitUntil(line, matches).catch(() => assert.fail(transcript));
     else assert(await matches(), transcript);
     if (process.env['BATON_DEB_VERBOSE'] === '1') console.log(transcript);
   }

@@ -2,15 +2,18 @@
  * Follows the migration page and the setup of a single server word for word, on servers that boot this host's Debian from
  * an overlay, with the shipped systemd units and the default timing. The output of each command must match the sample on the page.
  * BATON_DEB_VERBOSE=1 prints all output.
+ *
+ * In CI, test/docs/tutorial-steps.test.ts and test/cli/setup/gateway-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { hasSystemd } from '../daemon/systemd.js';
 import { DebianTestSite } from '../deb/site.js';
 import { asRoot } from '../drivers/linux/inside.js';
+import { createTempDirectory } from '../kit/directory.js';
 import { readRepositoryFile, REPOSITORY_ROOT } from './markdown.js';
 import { TutorialReader } from './tutorial-reader.js';
 import { parseTutorial } from './tutorial-steps.js';
@@ -28,7 +31,7 @@ systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service sy
 
 /** Boots the pair and a third host, and removes them when the test ends. */
 async function bootSite(nics: string[]): Promise<{ site: DebianTestSite; reader: TutorialReader }> {
-  const folder = mkdtempSync(join(tmpdir(), 'baton-tutorial-'));
+  const folder = createTempDirectory('tutorial');
   // The upper layer of an overlay must not be inside its lower layer.
   execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
   const site = new DebianTestSite('/', folder, REPOSITORY_ROOT, nics);

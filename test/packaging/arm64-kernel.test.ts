@@ -1,11 +1,16 @@
-/** Inspects the arm64 package that an amd64 machine builds. test/vm/arm64-kernel.test.ts runs it. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/**
+ * Inspects the arm64 package that an amd64 machine builds. test/vm/arm64-kernel.test.ts runs it.
+ *
+ * In CI, test/packaging/portability-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
+import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { hasTool, runTool } from '../../packaging/tools.js';
 import { listFilesRecursively } from '../../packaging/tree.js';
 import { buildArm64Deb } from '../deb/root.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 import { expectHardened } from './hardening.js';
 
 const ELF = { magic: '\x7fELF', machineAt: 18, aarch64: 183 };
@@ -14,8 +19,7 @@ test.skipIf(!hasTool('aarch64-linux-gnu-gcc'))(
   'the arm64 package has only hardened arm64 binaries and no code cache (needs aarch64-linux-gnu-gcc)',
   { timeout: 600_000 },
   () => {
-    const folder = mkdtempSync(join(tmpdir(), 'baton-arm64-deb-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = directoryForTest('arm64-deb');
     const deb = buildArm64Deb('1.0-1', folder);
     expect(basename(deb)).toBe('baton_1.0-1_arm64.deb');
     expect(runTool('dpkg-deb', ['--field', deb, 'Depends'])).toMatch(/^libc6 \(>= 2\.\d+\), nodejs \(>= 20\),/);

@@ -1,13 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { writeChecksums } from '../../packaging/checksums.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 test('sha256sum verifies the packages by their names, and detects a damaged one', () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'baton-sums-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cwd = directoryForTest('sums');
   const files = ['a.deb', 'b.rpm'].map((name) => join(cwd, name));
   for (const file of files) writeFileSync(file, file);
   const sums = writeChecksums(files);

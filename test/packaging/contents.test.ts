@@ -1,14 +1,14 @@
 /** Tests the contents and metadata of the Debian package. `npm run test:deb` builds and installs it. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { debianChangelogText, debianVersion } from '../../packaging/control.js';
 import { libraryLicense } from '../../packaging/copyright.js';
 import { isRuntimeFile, runtimeLibraries, type NpmLockFile } from '../../packaging/libraries.js';
 import { readScript } from '../../packaging/package.js';
 import { requireTools } from '../../packaging/tools.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const libraries = runtimeLibraries(JSON.parse(readFileSync('package-lock.json', 'utf8')) as NpmLockFile);
 const date = new Date('2026-03-04T05:06:07Z');
@@ -42,8 +42,7 @@ describe('bundled libraries', () => {
   });
 
   test('a library without license text is rejected', () => {
-    const root = mkdtempSync(join(tmpdir(), 'baton-terms-'));
-    onTestFinished(() => rmSync(root, { recursive: true }));
+    const root = directoryForTest('terms');
     mkdirSync(join(root, 'bare'));
     writeFileSync(join(root, 'bare/README.md'), '# bare\n');
     expect(() => libraryLicense(root, { folder: 'bare', name: 'bare', version: '1', license: 'MIT' })).toThrow(

@@ -1,13 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addDocs, addManPages } from '../../packaging/package.js';
 import { listFilesRecursively, PackageTree } from '../../packaging/tree.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 test('the Debian package contains every page of the manual, and man pages in sections 1, 5 and 8', () => {
-  const scratch = mkdtempSync(join(tmpdir(), 'baton-docs-'));
-  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const scratch = directoryForTest('docs');
   const tree = new PackageTree(join(scratch, 'tree'));
   const release = { version: '1-1', maintainer: 'A <a@example.org>', date: new Date(0) };
   addDocs(tree, resolve('.'));

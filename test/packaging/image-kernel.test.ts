@@ -2,6 +2,9 @@
  * Builds the image from the package that `npm run package:deb` writes, and runs three nodes with the Compose file.
  *
  * Proves: docs/samples/container/Containerfile, docs/samples/container/compose.yml
+ *
+ * In CI, test/daemon/container-kernel.test.ts and test/daemon/unprivileged-kernel.test.ts cover this feature.
+ * @module-tag release
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,12 +1,12 @@
 /** Compiles all C code for arm64 and for musl with warnings as errors, and runs a program under each keeper. */
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { compilerFlags } from '../../drivers/namespaces/lab-program.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const run = promisify(execFile);
 const has = (program: string): boolean => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
@@ -41,10 +41,10 @@ for (const { platform, compiler, emulator } of PLATFORMS)
   describe.skipIf(!has(compiler))(`the C code on ${platform} (needs ${compiler})`, { timeout: 120_000 }, () => {
     let folder: string;
     beforeAll(() => {
-      folder = mkdtempSync(join(tmpdir(), 'baton-cross-'));
+      folder = createTempDirectory('cross');
       linkHeaders(join(folder, 'include'));
     });
-    afterAll(() => rmSync(folder, { recursive: true }));
+    afterAll(() => removeDirectory(folder));
 
     test.each(PROGRAMS)('$name compiles and links without a warning', async ({ name, sources, isAddon }) => {
       const { cflags, ldflags } = compilerFlags();

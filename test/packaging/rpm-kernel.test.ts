@@ -1,12 +1,12 @@
 /** Builds the RPM package, unpacks it and runs the unpacked baton. `npm run test:deb -- rpm` installs and upgrades it. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildCommit } from '../../src/config/version.js';
 import { describeNodeEndOfLife } from '../../src/host/node-support.js';
 import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { expectHardened } from './hardening.js';
 
 const hasRpm = spawnSync('rpmbuild', ['--version']).status === 0;
@@ -22,7 +22,7 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
   const query = (option: string): string[] => output('rpm', '--dbpath', folder, '-qp', option, file).split('\n');
 
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'baton-rpm-'));
+    folder = createTempDirectory('rpm');
     const node = usesSystemNode ? 'system' : process.execPath;
     const args = ['dist/packaging/run.js', 'rpm', '--node', node, '--compression', 'none', '--out', folder];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
@@ -30,7 +30,7 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
     [file, messages] = [stdout.trim(), stderr];
     output('sh', '-c', 'rpm2archive - < "$0" | tar -xz', file);
   }, 600_000);
-  afterAll(() => rmSync(folder, { recursive: true }));
+  afterAll(() => removeDirectory(folder));
 
   test('its raw-socket module is hardened', () => {
     expectHardened(output('find', folder, '-name', 'raw.node').trim());

@@ -4,10 +4,14 @@
  *
  * Proves: docs/samples/nat-gateway.yaml, docs/samples/nat-gateway/conntrackd-role
  * Proves: docs/samples/nat-gateway/conntrackd.conf, docs/samples/nat-gateway/nftables.conf
+ *
+ * In CI, test/recipes/gateway/recipe-kernel.test.ts covers this feature.
+ * @module-tag release
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { BackgroundProcess } from '../../drivers/namespaces/shell.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { CLIENT, ETCD, PATIENCE, readSample, reasonToSkip, replaced, SampleLab } from './sample-lab.js';
 
 const NODES = ['alpha', 'beta'];
@@ -76,7 +80,7 @@ describe.skipIf(reason !== null)(`the NAT gateway sample ${reason ?? ''}`, () =>
   }
 
   beforeAll(async () => {
-    folder = mkdtempSync('/run/baton-nat-');
+    folder = createTempDirectory('nat', '/run');
     const script = replaced(
       readSample('nat-gateway/conntrackd-role'),
       '/etc/conntrackd/conntrackd',
@@ -105,7 +109,7 @@ describe.skipIf(reason !== null)(`the NAT gateway sample ${reason ?? ''}`, () =>
   });
   afterAll(async () => {
     await lab.destroy();
-    rmSync(folder, { recursive: true });
+    removeDirectory(folder);
   });
 
   it('busy and idle connections survive a planned move there and back', async () => {

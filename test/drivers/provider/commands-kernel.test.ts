@@ -160,14 +160,18 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
       expect(await run('holder', 'eni-2')).toEqual(holder('eni-2'));
     });
 
-    it('report a route and an interface that do not exist, and an ID that may not be looked up', { tags: 'release' }, async () => {
-      const table = { BATON_ROUTE_TABLE: 'rtb-1' };
-      expect(await problemsOf('aws-route', '192.168.100.10', 'small.env', 'eni-1 eni-9 i-1', table)).toEqual([
-        expect.stringMatching(/^missing=rtb-1 has no route to 192.168.100.10\/32/),
-        expect.stringMatching(/^missing=the ID eni-9: /),
-        expect.stringMatching(/^unchecked=the ID i-1: .*UnauthorizedOperation/),
-      ]);
-    });
+    it(
+      'report a route and an interface that do not exist, and an ID that may not be looked up',
+      { tags: 'release' },
+      async () => {
+        const table = { BATON_ROUTE_TABLE: 'rtb-1' };
+        expect(await problemsOf('aws-route', '192.168.100.10', 'small.env', 'eni-1 eni-9 i-1', table)).toEqual([
+          expect.stringMatching(/^missing=rtb-1 has no route to 192.168.100.10\/32/),
+          expect.stringMatching(/^missing=the ID eni-9: /),
+          expect.stringMatching(/^unchecked=the ID i-1: .*UnauthorizedOperation/),
+        ]);
+      },
+    );
 
     it("try the endpoint's next address within the default timeout if one is silent", { tags: 'release' }, async () => {
       writeFileSync(`${folder}/hosts`, '127.0.0.2 ec2.test\n127.0.0.3 ec2.test\n');
@@ -186,7 +190,7 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
     });
   });
 
-describe.skipIf(!existsSync('/usr/bin/aws'))('for AWS (needs awscli and micromamba)', { tags: 'release' }, () => {
+  describe.skipIf(!existsSync('/usr/bin/aws'))('for AWS (needs awscli and micromamba)', { tags: 'release' }, () => {
     const ENDPOINT = 'http://127.0.0.1:8991';
     const THROTTLING_ENDPOINT = 'http://127.0.0.1:8992';
     const THROTTLING_SERVER = `require('http').createServer((_, response) => response.writeHead(503).end(

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runIpBatch } from '../../../drivers/namespaces/shell.js';
-import { waitUpToAMinute } from '../../daemon/systemd.js';
 import { DebianMachine } from '../../deb/machine.js';
 import { debianRoot } from '../../deb/root.js';
 import { Namespace } from '../../drivers/linux/inside.js';
+import { waitUntil } from '../../kit/wait.js';
 import type { Image } from '../../vm/image.js';
 import { fetchGuestKernel } from '../../vm/kernel.js';
 import { measureCounterKhz } from '../../vm/recipe/counter.js';
@@ -127,7 +127,7 @@ export class ContainerServer extends GatewayServer {
 
   async shutDown(): Promise<void> {
     await this.host.try('systemctl reboot');
-    await waitUpToAMinute(`${this.host.name} has shut down`, () => !this.host.machine.isOn);
+    await waitUntil(`${this.host.name} has shut down`, () => !this.host.machine.isOn);
     await this.powerOff();
   }
 

@@ -3,13 +3,12 @@
  *
  *     pc, switch ── lan ── eth0 [alpha, beta] eth1 ── wan ── provider, which also has the addresses in `INTERNET`
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
 import { parseSection } from '../../deb/quick-start-text.js';
 import { Namespace } from '../../drivers/linux/inside.js';
-import { waitUntil } from '../../vm/recipe/host.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { waitUntil } from '../../kit/wait.js';
+import { GUEST_PATIENCE } from '../../vm/recipe/host.js';
 import { readDoc } from '../../vm/recipe/page.js';
 import { ContainerServer, GuestServer, NETS, type GatewayServer, type NetName } from './servers.js';
 
@@ -53,7 +52,7 @@ export interface SiteOptions {
 }
 
 export class GatewaySite {
-  readonly folder = mkdtempSync(join(tmpdir(), 'baton-gateway-'));
+  readonly folder = createTempDirectory('gateway');
   readonly pc: Namespace;
   readonly provider: Namespace;
   readonly servers: GatewayServer[] = [];
@@ -145,7 +144,7 @@ export class GatewaySite {
   /** Waits as long as this kind of server may need. After that, the error includes the servers' logs. */
   async until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
     try {
-      await (this.#options.hasGuest ? waitUntil(what, isDone) : waitUntil(what, isDone, 90_000, 250));
+      await waitUntil(what, isDone, this.#options.hasGuest ? GUEST_PATIENCE : { withinMs: 90_000, everyMs: 250 });
     } catch (error) {
       const logs = await Promise.all(this.servers.map(({ host }) => host.try(DIAGNOSE)));
       throw new Error([(error as Error).message, ...logs.map(({ text }) => text)].join('\n\n'), { cause: error });
@@ -169,6 +168,6 @@ export class GatewaySite {
 
   async destroy(): Promise<void> {
     for (const cleanUp of this.#cleanUps.splice(0).reverse()) await cleanUp();
-    rmSync(this.folder, { recursive: true, force: true });
+    removeDirectory(this.folder);
   }
 }

@@ -1,24 +1,12 @@
 /** A host of the recipe lab, which runs shell scripts as root. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { DebianMachine } from '../../deb/machine.js';
+import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import { VirtualMachine, type GuestCommandResult, type VirtualMachineOptions } from '../machine.js';
 
 /** The time limit only ends a stuck run. */
 const PATIENCE_MS = 600_000;
 
-/** Polls until `isDone` returns true, and throws an error that names `what` if that takes too long. */
-export async function waitUntil(
-  what: string,
-  isDone: () => Promise<boolean> | boolean,
-  withinMs = PATIENCE_MS,
-  everyMs = 2000,
-): Promise<void> {
-  const until = performance.now() + withinMs;
-  while (!(await isDone())) {
-    if (performance.now() > until) throw new Error(`It took more than ${withinMs / 1000} s until ${what}.`);
-    await sleep(everyMs);
-  }
-}
+export const GUEST_PATIENCE: WaitOptions = { withinMs: PATIENCE_MS, everyMs: 2000 };
 
 export abstract class LabHost {
   constructor(readonly name: string) {}
@@ -83,7 +71,7 @@ export class Guest extends LabHost {
 
   async shutDown(): Promise<void> {
     await this.run('systemd-run --quiet --no-block systemctl reboot');
-    await waitUntil(`${this.name} has shut down`, () => !this.isOn);
+    await waitUntil(`${this.name} has shut down`, () => !this.isOn, GUEST_PATIENCE);
   }
 
   /** Shuts the guest down cleanly, and boots it again. */

@@ -17,12 +17,13 @@ import { BackgroundProcess, runIpBatch } from '../../../drivers/namespaces/shell
 import { DebianMachine } from '../../deb/machine.js';
 import { debianRoot } from '../../deb/root.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { waitUntil } from '../../kit/wait.js';
 import { fetchGuestKernel } from '../kernel.js';
 import { VmNetwork } from '../segment.js';
 import { SLOW_GUEST_TIMING } from '../timing.js';
 import { measureCounterKhz } from './counter.js';
 import { batonDisk, hostFiles, rootDisk, writeInitramfs } from './disks.js';
-import { Container, Guest, waitUntil, type LabHost } from './host.js';
+import { Container, Guest, GUEST_PATIENCE, type LabHost } from './host.js';
 import type { PageStep } from './page.js';
 
 const PACKAGES = ['udev', 'kmod', 'lvm2', 'e2fsprogs', 'psmisc', 'procps', 'netbase', 'resource-agents'];
@@ -188,7 +189,7 @@ export class RecipeLab {
 
   /** Waits until `baton status --check` finds no problem. */
   waitUntilHealthy(): Promise<void> {
-    return waitUntil('the cluster is healthy', () => this.gamma.succeeds('baton status --check'));
+    return waitUntil('the cluster is healthy', () => this.gamma.succeeds('baton status --check'), GUEST_PATIENCE);
   }
 
   /** Returns the status and the end of each node's journal, to explain a failure. */

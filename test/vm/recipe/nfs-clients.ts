@@ -5,9 +5,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { waitUntil } from '../../kit/wait.js';
 import { guestFile } from '../image.js';
 import { hostProgram } from '../kernel.js';
-import { waitUntil, type LabHost } from './host.js';
+import { GUEST_PATIENCE, type LabHost } from './host.js';
 import type { RecipeLab } from './lab.js';
 
 const LOG = '/dev/shm/clients.log';
@@ -110,10 +111,14 @@ export class NfsClients {
     const goals = workers.map(({ times }) => times.length + 2);
     const isThrough = ({ name, times }: Worker, i: number): boolean =>
       times.length >= goals[i]! || this.faults.some(({ worker }) => worker === name);
-    await waitUntil(`${workers.map(({ name }) => name).join(', ')} continue`, async () => {
-      await this.#readLog();
-      return workers.every(isThrough);
-    });
+    await waitUntil(
+      `${workers.map(({ name }) => name).join(', ')} continue`,
+      async () => {
+        await this.#readLog();
+        return workers.every(isThrough);
+      },
+      GUEST_PATIENCE,
+    );
   }
 
   waitForWriters(): Promise<void> {
@@ -149,9 +154,13 @@ export class NfsClients {
   async releaseLocks(): Promise<void> {
     const rivals = this.#workers.filter(({ mode }) => mode === 'rival');
     await this.#guest.run('kill $(cat /dev/shm/*-hold.pid)');
-    await waitUntil('the rivals get the released locks', async () => {
-      await this.#readLog();
-      return rivals.every(({ name }) => this.faults.some(({ worker, kind }) => worker === name && kind === 'stolen'));
-    });
+    await waitUntil(
+      'the rivals get the released locks',
+      async () => {
+        await this.#readLog();
+        return rivals.every(({ name }) => this.faults.some(({ worker, kind }) => worker === name && kind === 'stolen'));
+      },
+      GUEST_PATIENCE,
+    );
   }
 }

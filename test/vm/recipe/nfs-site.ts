@@ -1,6 +1,7 @@
 /** Sets up the NFS recipe with the commands of its page, and moves it or cuts its power under the clients. */
 import assert from 'node:assert/strict';
-import { waitUntil } from './host.js';
+import { waitUntil } from '../../kit/wait.js';
+import { GUEST_PATIENCE } from './host.js';
 import type { RecipeLab, RecipeLabOptions } from './lab.js';
 import { NfsClients } from './nfs-clients.js';
 import { readDoc, replaced, stepsOf } from './page.js';
@@ -88,7 +89,7 @@ export class NfsSite {
         break;
       case 'power-loss':
         await from.powerOff();
-        await waitUntil(`${from.name} is fenced`, () => lab.fenced.length > fencedBefore);
+        await waitUntil(`${from.name} is fenced`, () => lab.fenced.length > fencedBefore, GUEST_PATIENCE);
         await from.powerOn();
         break;
       case 'reboot':

@@ -4,10 +4,11 @@
  * Proves: docs/recipes/postgresql.md, docs/samples/postgresql.yaml
  */
 import assert from 'node:assert/strict';
+import { waitUntil } from '../../kit/wait.js';
 import { repetitions } from '../../repetitions.js';
 import type { RecipeCase } from '../case.js';
 import { guestFile } from '../image.js';
-import { waitUntil, type Guest, type LabHost } from './host.js';
+import { GUEST_PATIENCE, type Guest, type LabHost } from './host.js';
 import type { RecipeLab } from './lab.js';
 import { readDoc, replaced, stepsOf } from './page.js';
 
@@ -44,7 +45,7 @@ class Writer {
   async settle(): Promise<number> {
     const count = async (): Promise<number> => Number(await this.#host.run(`wc -l < ${LOG}`));
     const goal = (await count()) + 20;
-    await waitUntil('the client commits again', async () => (await count()) >= goal);
+    await waitUntil('the client commits again', async () => (await count()) >= goal, GUEST_PATIENCE);
     const times = (await this.acknowledged()).slice(this.#measuredTo).map(({ time }) => time);
     this.#measuredTo += times.length - 1;
     return Math.max(...times.slice(1).map((time, i) => time - times[i]!));
