@@ -7,6 +7,10 @@ import { describe, expect, test } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';
 
 const TWO_WRITERS = /assertion violated .*serves/;
+const CLUSTERS = [
+  { cluster: 'three nodes', options: [], tags: ['release'] },
+  { cluster: 'two nodes and an arbiter', options: ['ARBITER'], tags: [] },
+];
 const hasSpin = spawnSync('spin', ['-V']).status === 0;
 
 /** Returns the verifier's report on a breadth-first search of all states. */
@@ -20,15 +24,13 @@ async function verify(options: string[], optimization: string) {
 }
 
 describe.skipIf(!hasSpin)(`the Spin model of the voters ${hasSpin ? '' : '(needs spin)'}`, { timeout: 900_000 }, () => {
-  test.each([
-    { cluster: 'three nodes', options: [] },
-    { cluster: 'two nodes and an arbiter', options: ['ARBITER'] },
-  ])('has no violation with $cluster', async ({ options }) => {
-    const report = await verify(options, '-O2');
-    expect(report).toContain('errors: 0');
-    expect(report).not.toContain('Search not completed');
-    expect(Number(/(\S+) states, stored/.exec(report)![1])).toBeGreaterThan(100_000);
-  });
+  for (const { cluster, options, tags } of CLUSTERS)
+    test(`has no violation with ${cluster}`, { tags }, async () => {
+      const report = await verify(options, '-O2');
+      expect(report).toContain('errors: 0');
+      expect(report).not.toContain('Search not completed');
+      expect(Number(/(\S+) states, stored/.exec(report)![1])).toBeGreaterThan(100_000);
+    });
 
   test.each([
     { change: 'without the boot rule', option: 'NO_BOOT_RULE' },

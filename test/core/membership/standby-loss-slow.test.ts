@@ -63,16 +63,20 @@ test.each<[Kind, number]>([
   ['four nodes', 500],
   ['etcd', 500],
   ['quorum: none', 500],
-])('D3: with %s, a failover completes although every disk is %i times slower', async (kind, times) => {
-  const { lab, inject, wait } = await start(kind);
-  for (const node of lab.network.daemons.keys()) await inject(`disk-slow ${node} ${times}`);
-  await inject('power-off beta');
-  await wait(30);
-  const owner = lab.currentOwner(VIP);
-  expect(owner).toMatch(/alpha|gamma|delta/);
-  await wait(15);
-  expect(lab.currentOwner(VIP)).toBe(owner);
-});
+])(
+  'D3: with %s, a failover completes although every disk is %i times slower',
+  { tags: 'release' },
+  async (kind, times) => {
+    const { lab, inject, wait } = await start(kind);
+    for (const node of lab.network.daemons.keys()) await inject(`disk-slow ${node} ${times}`);
+    await inject('power-off beta');
+    await wait(30);
+    const owner = lab.currentOwner(VIP);
+    expect(owner).toMatch(/alpha|gamma|delta/);
+    await wait(15);
+    expect(lab.currentOwner(VIP)).toBe(owner);
+  },
+);
 
 test('A4: a standby that is cut off from the arbiter begins no term', async () => {
   const { inject, heal, wait, membership, term, outages } = await start('etcd');

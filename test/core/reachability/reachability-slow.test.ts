@@ -171,7 +171,7 @@ describe('nothing moves', () => {
     expect(moves()).toEqual(['probe-failed beta']);
   });
 
-  test('if the probes have never succeeded, and a planned move then succeeds', async () => {
+  test('if the probes have never succeeded, and a planned move then succeeds', { tags: 'release' }, async () => {
     const { wait, moves, state, alarms, run } = await start(network(), { faultAtStart: 'block-probes', isIdle: true });
     await wait(60);
     expect(await run('package move web')).toMatchObject({ code: 0 });

@@ -55,21 +55,25 @@ describe('locks', () => {
     },
   );
 
-  test('a failed package is not retried while it is locked, for example for a disk repair', async () => {
-    const it = await startProgramLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
-    await it.strike('program-fail alpha web start 2');
-    await it.strike('program-die alpha web 2');
-    await it.wait(2500);
-    expect(Object.values(await it.operate('package lock web')).join()).toContain(
-      'is not running, and will not start while it is locked',
-    );
-    await it.heal('program-fail alpha web start 2');
-    await it.wait(8000);
-    expect(it.mounted()).toBe('');
-    await it.operate('package unlock web');
-    await it.wait(2000);
-    expect(it.mounted()).toBe('alpha');
-  });
+  test(
+    'a failed package is not retried while it is locked, for example for a disk repair',
+    { tags: 'release' },
+    async () => {
+      const it = await startProgramLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
+      await it.strike('program-fail alpha web start 2');
+      await it.strike('program-die alpha web 2');
+      await it.wait(2500);
+      expect(Object.values(await it.operate('package lock web')).join()).toContain(
+        'is not running, and will not start while it is locked',
+      );
+      await it.heal('program-fail alpha web start 2');
+      await it.wait(8000);
+      expect(it.mounted()).toBe('');
+      await it.operate('package unlock web');
+      await it.wait(2000);
+      expect(it.mounted()).toBe('alpha');
+    },
+  );
 
   test('a stopped package does not start again on a node that was locked in the meantime', async () => {
     const it = await startProgramLab(DB);
@@ -78,16 +82,20 @@ describe('locks', () => {
     expect(it.mounted()).toBe('beta');
   });
 
-  test('a locked package still fails over from an offline node, but not to a locked node', async () => {
-    const it = await startProgramLab(DB, withFenceAgents('power'));
-    await it.operate('package lock web');
-    await it.operate('node lock beta');
-    await it.strike('power-off alpha');
-    await it.wait(3000);
-    expect(it.holder()).toBe('gamma');
-    for (const command of ['package unlock web', 'node unlock beta', 'package move web --to beta'])
-      expect((await it.operate(command)).code).toBe(0);
-  });
+  test(
+    'a locked package still fails over from an offline node, but not to a locked node',
+    { tags: 'release' },
+    async () => {
+      const it = await startProgramLab(DB, withFenceAgents('power'));
+      await it.operate('package lock web');
+      await it.operate('node lock beta');
+      await it.strike('power-off alpha');
+      await it.wait(3000);
+      expect(it.holder()).toBe('gamma');
+      for (const command of ['package unlock web', 'node unlock beta', 'package move web --to beta'])
+        expect((await it.operate(command)).code).toBe(0);
+    },
+  );
 });
 
 describe('maintenance', () => {

@@ -156,7 +156,7 @@ test.each([
   },
 );
 
-test('a slow start within its timeout is not a failure and raises no alarm', async () => {
+test('a slow start within its timeout is not a failure and raises no alarm', { tags: 'release' }, async () => {
   const it = await startProgramLab({ resources: [ADDRESS, execResource('a', { timeout: '60s' })] });
   await it.strike('program-slow beta web start 30s');
   it.lab.startCommand('gamma', ['package', 'move', 'web']);
@@ -220,19 +220,23 @@ test('a systemd unit that does not stop is killed', async () => {
   expect(it.commands()).toEqual(['alpha start a', 'alpha halt a', 'alpha kill a', 'beta start a']);
 });
 
-test('a daemon that is shutting down waits for slow stop commands, whether or not another node can take over', async () => {
-  for (const nodes of [['alpha'], NODES]) {
-    const it = await startProgramLab({
-      nodes,
-      resources: [ADDRESS, execResource('a', { timeout: '30s' }), execResource('b', { timeout: '30s' })],
-    });
-    await it.strike('program-slow alpha web halt 10s');
-    await it.strike('stop alpha');
-    await it.wait(22_000);
-    expect(await it.living()).toEqual([0, nodes.length > 1 ? 2 : 0, 0]);
-    expect(await it.lab.status('alpha')).toBeNull();
-  }
-});
+test(
+  'a daemon that is shutting down waits for slow stop commands, whether or not another node can take over',
+  { tags: 'release' },
+  async () => {
+    for (const nodes of [['alpha'], NODES]) {
+      const it = await startProgramLab({
+        nodes,
+        resources: [ADDRESS, execResource('a', { timeout: '30s' }), execResource('b', { timeout: '30s' })],
+      });
+      await it.strike('program-slow alpha web halt 10s');
+      await it.strike('stop alpha');
+      await it.wait(22_000);
+      expect(await it.living()).toEqual([0, nodes.length > 1 ? 2 : 0, 0]);
+      expect(await it.lab.status('alpha')).toBeNull();
+    }
+  },
+);
 
 describe('R7: programs on a node without a lease', { tags: 'release' }, () => {
   test.each([

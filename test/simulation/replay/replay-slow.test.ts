@@ -134,20 +134,24 @@ describe('recordings of all nodes', () => {
     expect(report.timeline.length).toBeGreaterThan(3);
   });
 
-  it('recordings without a common clock are aligned by their heartbeats', async () => {
-    const alone = files.map((path, i) =>
-      altered(path, `alone-${i}.jsonl`, (line) => ({ ...line, commonAt: undefined })),
-    );
-    const [told, report] = [await replayRecordings(files), await replayRecordings(alone)];
-    expect(report.clock.kind).toBe('estimated');
-    expect(report.clock.uncertaintyMs).toBeLessThan(5);
-    expect(report.invariants).not.toContain('S1');
-    expect(report.violation).toBeUndefined();
-    const when = (from: typeof report, node: string): number =>
-      from.timeline.find(({ node: name, entry }) => name === node && entry.event === 'lease')!.at;
-    const apart = (from: typeof report): number => when(from, 'alpha') - when(from, 'beta');
-    expect(Math.abs(apart(report) - apart(told))).toBeLessThan(5);
-  }, 120_000);
+  it(
+    'recordings without a common clock are aligned by their heartbeats',
+    { tags: 'release', timeout: 120_000 },
+    async () => {
+      const alone = files.map((path, i) =>
+        altered(path, `alone-${i}.jsonl`, (line) => ({ ...line, commonAt: undefined })),
+      );
+      const [told, report] = [await replayRecordings(files), await replayRecordings(alone)];
+      expect(report.clock.kind).toBe('estimated');
+      expect(report.clock.uncertaintyMs).toBeLessThan(5);
+      expect(report.invariants).not.toContain('S1');
+      expect(report.violation).toBeUndefined();
+      const when = (from: typeof report, node: string): number =>
+        from.timeline.find(({ node: name, entry }) => name === node && entry.event === 'lease')!.at;
+      const apart = (from: typeof report): number => when(from, 'alpha') - when(from, 'beta');
+      expect(Math.abs(apart(report) - apart(told))).toBeLessThan(5);
+    },
+  );
 });
 
 it.each(['cable-pulled', 'nic-renamed', 'gate-given-up', 'fence-earlier'])(

@@ -60,13 +60,17 @@ describe('what-if', () => {
     },
   );
 
-  it('what-if predicts a relayed move for an orderly stop, unless the status reports a fallback', async () => {
-    const isRelayed = async (noRelays: string[]): Promise<boolean> => {
-      const { timeline } = await ask(await liveSituation([], [], noRelays), 'stop alpha');
-      return timeline.some(({ text }) => text.includes('relay (switched)'));
-    };
-    expect([await isRelayed([]), await isRelayed(['alpha'])]).toEqual([true, false]);
-  }, 120_000);
+  it(
+    'what-if predicts a relayed move for an orderly stop, unless the status reports a fallback',
+    { tags: 'release', timeout: 120_000 },
+    async () => {
+      const isRelayed = async (noRelays: string[]): Promise<boolean> => {
+        const { timeline } = await ask(await liveSituation([], [], noRelays), 'stop alpha');
+        return timeline.some(({ text }) => text.includes('relay (switched)'));
+      };
+      expect([await isRelayed([]), await isRelayed(['alpha'])]).toEqual([true, false]);
+    },
+  );
 
   it('the downtime after a crash includes the time to detect it', async () => {
     const checked = sampleSituation(TWO_SWITCH_CONFIG, ['nodes: [alpha, beta]', '$&, checks: [{ tcp: 80 }]']);
@@ -129,12 +133,16 @@ describe('what-if', () => {
     expect(mostMs).toBeGreaterThan(leastMs);
   });
 
-  it('what-if predicts that killing a daemon causes an outage only from lease expiry until it is declared offline (C6b)', async () => {
-    const killed = await predictFaultImpact(sampleSituation(), [{ at: 0, fault: 'kill alpha' }], { rehearsals: 9 });
-    expect(killed.packages).toMatchObject([{ before: 'alpha', after: ['beta'], outage: { forGood: 0 } }]);
-    // The limit is half a heartbeat interval. Waiting for the next heartbeat would add a whole one.
-    expect(killed.packages[0]!.outage.mostMs).toBeLessThan(100);
-  });
+  it(
+    'what-if predicts that killing a daemon causes an outage only from lease expiry until it is declared offline (C6b)',
+    { tags: 'release' },
+    async () => {
+      const killed = await predictFaultImpact(sampleSituation(), [{ at: 0, fault: 'kill alpha' }], { rehearsals: 9 });
+      expect(killed.packages).toMatchObject([{ before: 'alpha', after: ['beta'], outage: { forGood: 0 } }]);
+      // The limit is half a heartbeat interval. Waiting for the next heartbeat would add a whole one.
+      expect(killed.packages[0]!.outage.mostMs).toBeLessThan(100);
+    },
+  );
 
   it('what-if starts from the live state, including a moved package and a dead NIC on the other node', async () => {
     const live = await liveSituation(['drop both alpha.eth0'], [['package', 'move', 'web', '--to', 'beta']]);

@@ -95,16 +95,20 @@ test('a dependency group waits for the slowest listener of any of its packages b
   expect(told.filter((line) => line.includes('cache'))).toEqual(expectedNotices('beta', 'cache', 'package-move'));
 });
 
-test('a failback waits for applications that subscribed to move notices, but a failover does not', async () => {
-  const { lab, told, pass, listen, strike, holders } = await startCluster({ web: { failback: 'automatic' } });
-  await listen('gamma', 'web', 700);
-  await strike('power-off alpha');
-  await pass(4000);
-  expect([told, holders()]).toEqual([[], ['beta', 'beta']]);
-  await lab.clearFault(parseFault('power-off alpha'));
-  await pass(20_000);
-  expect(told).toEqual(expectedNotices('gamma', 'web', 'failback', 'beta', 'alpha'));
-});
+test(
+  'a failback waits for applications that subscribed to move notices, but a failover does not',
+  { tags: 'release' },
+  async () => {
+    const { lab, told, pass, listen, strike, holders } = await startCluster({ web: { failback: 'automatic' } });
+    await listen('gamma', 'web', 700);
+    await strike('power-off alpha');
+    await pass(4000);
+    expect([told, holders()]).toEqual([[], ['beta', 'beta']]);
+    await lab.clearFault(parseFault('power-off alpha'));
+    await pass(20_000);
+    expect(told).toEqual(expectedNotices('gamma', 'web', 'failback', 'beta', 'alpha'));
+  },
+);
 
 test('a coordinator that has just restarted still gives subscribed applications advance notice of a move', async () => {
   const { lab, told, pass, listen, strike, coordinator } = await startCluster();
@@ -237,18 +241,22 @@ test('a dry run, a refused command and a disconnected subscriber cause no advanc
   expect(told).toEqual([]);
 });
 
-test('a new coordinator does not restart the time that a planned move waits for a subscribed application', async () => {
-  // The coordinator keeps its role only if it runs a package.
-  const packages = { web: { nodes: ['alpha', 'gamma'] }, cache: { nodes: ['beta'], dependsOn: [] } };
-  const { lab, told, pass, listen, strike, coordinator } = await startCluster(packages);
-  expect(await coordinator()).toBe('beta');
-  await listen('alpha', 'web', 4000);
-  lab.startCommand('gamma', ['package', 'move', 'web']);
-  await pass(2000);
-  await strike('restart beta');
-  await pass(3000);
-  expect(told).toEqual(expectedNotices('alpha', 'web', 'package-move', 'alpha', 'gamma'));
-});
+test(
+  'a new coordinator does not restart the time that a planned move waits for a subscribed application',
+  { tags: 'release' },
+  async () => {
+    // The coordinator keeps its role only if it runs a package.
+    const packages = { web: { nodes: ['alpha', 'gamma'] }, cache: { nodes: ['beta'], dependsOn: [] } };
+    const { lab, told, pass, listen, strike, coordinator } = await startCluster(packages);
+    expect(await coordinator()).toBe('beta');
+    await listen('alpha', 'web', 4000);
+    lab.startCommand('gamma', ['package', 'move', 'web']);
+    await pass(2000);
+    await strike('restart beta');
+    await pass(3000);
+    expect(told).toEqual(expectedNotices('alpha', 'web', 'package-move', 'alpha', 'gamma'));
+  },
+);
 
 test.each([1, 2, 3])(
   'seed %i: every move warning is followed by a final notice, even if the coordinator restarts',

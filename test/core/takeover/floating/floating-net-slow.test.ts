@@ -100,19 +100,23 @@ describe('verification of announcements by peers', () => {
     expect(Object.values(bench.state.alarms)[0]!.text).toContain('the other nodes report that no host answers for it');
   });
 
-  it('if verification never succeeds, as when a switch drops probes, announcements back off instead of flooding the network', () => {
-    const many = Array.from({ length: 20 }, (_, i) => `10.77.1.${i}`);
-    const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)] }).start();
-    bench.peers = ['beta'];
-    bench.grant({ web: 5 });
-    bench.pass(300_000);
-    bench.frames.length = 0;
-    bench.journal.length = 0;
-    bench.pass(300_000);
-    expect(bench.events('announced')).toEqual([]);
-    // Each address is announced in two forms: once a minute by the retry, and twice a minute by the refresh.
-    expect(bench.frames.length).toBeLessThanOrEqual(20 * 2 * 5 * (1 + 2));
-  });
+  it(
+    'if verification never succeeds, as when a switch drops probes, announcements back off instead of flooding the network',
+    { tags: 'release' },
+    () => {
+      const many = Array.from({ length: 20 }, (_, i) => `10.77.1.${i}`);
+      const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)] }).start();
+      bench.peers = ['beta'];
+      bench.grant({ web: 5 });
+      bench.pass(300_000);
+      bench.frames.length = 0;
+      bench.journal.length = 0;
+      bench.pass(300_000);
+      expect(bench.events('announced')).toEqual([]);
+      // Each address is announced in two forms: once a minute by the retry, and twice a minute by the refresh.
+      expect(bench.frames.length).toBeLessThanOrEqual(20 * 2 * 5 * (1 + 2));
+    },
+  );
 
   it('if a peer sees another MAC for the address, the node announces it again at once and repeats the verification', () => {
     const bench = new FloatingBench({ packages: [packageWithAddresses('web', FLOATING_V4)] }).start();
