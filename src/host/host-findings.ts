@@ -65,8 +65,8 @@ function checkNic(
     );
   }
   if (!nic.admin) {
-    const text = `${name} is administratively down; batond brings it up on a fresh start, but not while running or during a restart`;
-    add('admin-down', 'warning', text, `if batond is running, run: ip link set ${name} up`);
+    const text = `${name} is administratively down; batond brings it up only once, at a fresh start or when it is added to the configuration`;
+    add('admin-down', 'warning', text, `if it stays down, run: ip link set ${name} up`);
   }
   for (const address of nic.addresses) {
     if (address.linkLocal || address.isEnding || floating.has(address.address)) continue;

@@ -103,6 +103,7 @@ function addHost(summary: ProtectionSummary, { cluster, node, startsAtBoot, leas
 function nextStep({ cluster, node, status, daemonFlags }: ProtectionFacts): string {
   if (status === null)
     return `Next, have your init system or container start: ${['baton daemon', ...daemonFlags.map(shellWord)].join(' ')}`;
+  if (status.halted.includes(node)) return `Next, put this node back into service. Run: baton node run ${node}`;
   // Other machines may be unable to resolve the node's name.
   const host = cluster.nodes.find(({ name }) => name === node)!.nets[0]?.addresses[0]?.address ?? node;
   if (cluster.nodes.length === 1)

@@ -34,7 +34,9 @@ function isSettled({ state, checks = {}, ready }: PackageStatus): boolean {
 /** Waits for the health checks and the standby nodes. It does not fail, because the summary reports what is missing. */
 export async function waitUntilSettled(cluster: Cluster, self: LocalNode): Promise<void> {
   try {
-    await waitForStatus(cluster, self, undefined, ({ packages }) => (packages.every(isSettled) ? null : 'unsettled'));
+    await waitForStatus(cluster, self, undefined, ({ packages, halted }) =>
+      halted.includes(self.name) || packages.every(isSettled) ? null : 'unsettled',
+    );
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
   }

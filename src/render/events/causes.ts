@@ -81,7 +81,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   'went-back': 'the configuration was rolled back',
   'trial-passed': 'a configuration passed its probation period',
   'file-keep': 'an operator confirmed the configuration',
-  'bar-lifted': 'a virtual IP that was reassigned to another package is now free to be used',
+  'bar-lifted': 'no node serves with the previous configuration any more',
   restart: 'batond is restarting',
   stop: 'batond is stopping',
   halt: 'the coordinator asked this node to stop the package',

@@ -114,7 +114,7 @@ test.each<[string, string, Partial<PackageStatus>, string[], string[], string]>(
   ['a tie-breaker', WITH_TIE_BREAKER, {}, ['A failed server', 'A failed service', 'Split brain'], [], 'baton audit'],
 ])('the summary for %s claims only what holds', (_, text, more, safe, unsafe, next) => {
   const packages = [{ name: 'vip', state: 'running', node: 'alpha', addresses: ['10.77.0.100'], ...more }];
-  const status = { packages } as NodeStatus;
+  const status = { packages, halted: [] as string[] } as NodeStatus;
   const facts = {
     cluster: parseCluster(text),
     node: 'alpha',
@@ -130,6 +130,8 @@ test.each<[string, string, Partial<PackageStatus>, string[], string[], string]>(
     unprotected: beginnings(unsafe),
     next: expect.stringMatching(`${next}$`) as unknown,
   });
+  status.halted.push('alpha');
+  expect(summarizeProtection(facts).next).toMatch(/baton node run alpha$/);
 });
 
 test('a failure undoes the steps in reverse order, and reports one that cannot be undone', async () => {
