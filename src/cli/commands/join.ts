@@ -133,7 +133,7 @@ export default class Join extends GenerateConfigCommand {
     const starts = !flags['no-start'];
     const log = (line: string): void => this.log(line);
     if (serves) {
-      for (const note of draft.notes) this.logToStderr(`note: ${note}`);
+      for (const line of draft.notes.flatMap((note) => `note: ${note}`.split('\n'))) this.logToStderr(line);
       await joinAndServe({
         remote: node,
         remoteFile,

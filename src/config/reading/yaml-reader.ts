@@ -159,7 +159,7 @@ function isNothing(contents: unknown): boolean {
 
 const FIX_HINTS: Partial<Record<YAMLError['code'], string>> = {
   BAD_SCALAR_START: 'put the value in quotes',
-  BLOCK_AS_IMPLICIT_KEY: 'a value that contains a colon needs quotes',
+  BLOCK_AS_IMPLICIT_KEY: 'check the indentation, and note that a value that contains a colon needs quotes',
   TAB_AS_INDENT: 'indent with spaces',
 };
 

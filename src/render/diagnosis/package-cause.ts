@@ -259,7 +259,10 @@ function adviseOnRepair(
   if (failsCheck) {
     const details = `To see the result of the check on each node, run \`baton why ${name}\`.`;
     const found = obstacle?.units.find(({ node }) => node === pkg.node) ?? obstacle?.units[0];
-    if (found === undefined) return { action: `Start or repair the service that the check tests. ${details}` };
+    if (found === undefined)
+      return {
+        action: `Start or repair the service that the check tests or, if the check itself is wrong, correct it in the configuration file. ${details}`,
+      };
     const { node, unit, isGuess } = found;
     const condition = `If ${unit} is the name of the service's systemd unit`;
     return {

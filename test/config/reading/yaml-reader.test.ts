@@ -64,7 +64,7 @@ describe('rejected YAML', () => {
     ],
     ['a no-break space', 'a: 10.77.0.1\u00a0\n', '1:13: the file contains a no-break space (U+00A0) here; remove it'],
     ['a second document', 'a: 1\n---\nb: 2\n', /^3:1: a second YAML document starts here/],
-    ['a colon without quotes', 'p: a: b\n', /^1:4: not valid YAML: .*; a value that contains a colon needs quotes$/],
+    ['a colon without quotes', 'p: a: b\n', /^1:4: not valid YAML: .* a value that contains a colon needs quotes$/],
   ])('the YAML reader rejects %s with its position and a fix', (_what, text, message) => {
     expect(refusal(text)).not.toContain('Geheim');
     if (typeof message === 'string') expect(refusal(text)).toBe(message);
