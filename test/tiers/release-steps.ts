@@ -21,8 +21,8 @@ function vitestSteps(seed: number, pictures: string): Step[] {
   const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
   const fileStep = (path: string): Step => {
     const name = path.slice('test/'.length, -'.test.ts'.length);
-    // Guests and packages contain a copy of Node, which conda-forge's build does not support.
-    if (/^(?:vm|packaging)\//.test(name)) return step(name, [...VITEST, path]);
+    // Guests, packages and the gateway's servers contain a copy of Node, which conda-forge's build does not support.
+    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return step(name, [...VITEST, path]);
     return step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]);
   };
   const others = testFiles().filter((path) => !['fast', 'guest'].includes(suiteOf(path)));
