@@ -162,7 +162,7 @@ describe('nftables transactions', () => {
     expect([keys.size, sizes.size]).toEqual([100, 1]);
     // When the addresses change, the renewal grows only by those addresses and is still a single transaction.
     const many = decodeMessages(renewal.act(5, ['10.0.0.1', 'fd00::1']).bytes);
-    expect(many.map(({ type }) => type & 0xff)).toEqual([0x10, 14, 14, 14, 12, 12, 14, 14, 14, 12, 12, 12, 0x11]);
+    expect(many.map(({ type }) => type & 0xff)).toEqual([0x10, 14, 14, 14, 12, 12, 14, 14, 14, 14, 12, 12, 12, 0x11]);
   });
 
   it('set elements are split into messages of at most 1000 elements', () => {
