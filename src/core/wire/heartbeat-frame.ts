@@ -23,5 +23,6 @@ export function encodeHeartbeatFrame(source: string, heartbeat: Uint8Array): Uin
 export function decodeHeartbeatFrame(frame: Uint8Array): Uint8Array | null {
   const start = ETHERNET_HEADER_LENGTH + HEADER_LENGTH;
   if (frame[ETHERNET_HEADER_LENGTH] !== VERSION || readEtherType(frame) !== ETHERTYPE_POLL) return null;
-  return frame.slice(start, start + numberAt(frame, ETHERNET_HEADER_LENGTH + 1, 2));
+  const end = start + numberAt(frame, ETHERNET_HEADER_LENGTH + 1, 2);
+  return end > start && end <= frame.length ? frame.slice(start, end) : null;
 }
