@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
 import type { Cluster, HealthCheck, Package } from '../../config/cluster.js';
 import type { NodeConfigValidation } from '../../core/configured/revision.js';
+import { checkRunsOn } from '../../core/health/checks/check.js';
 import type { CheckFailure, Ms } from '../../core/input.js';
 import { describeCheck, describeCheckFailure } from '../../render/wording/checks.js';
 
@@ -40,18 +41,27 @@ export async function tryNewChecks(
   return { warnings, ...(Object.keys(failedChecks).length > 0 && { failedChecks }) };
 }
 
-/** Pairs each new check with the one that it replaces. Those that replace one come first. */
+/** Lists the new checks of this node. Those that replace a check come first. */
 function listTrials(running: Cluster, next: Cluster, node: string): Trial[] {
   const checksHere = (pkg: Package | undefined): HealthCheck[] =>
-    pkg?.checks?.filter((check) => (check.nodes ?? pkg.nodes).includes(node)) ?? [];
+    pkg?.nodes.includes(node) ? (pkg.checks ?? []).filter((check) => checkRunsOn(check, node)) : [];
   const without = (checks: HealthCheck[], others: HealthCheck[]): HealthCheck[] =>
     checks.filter(({ target }) => !others.some((other) => isDeepStrictEqual(other.target, target)));
   const trials = next.packages.flatMap((pkg) => {
     const before = checksHere(running.packages.find(({ name }) => name === pkg.name));
-    const removed = without(before, checksHere(pkg));
-    return without(checksHere(pkg), before).map((check, i) => ({ name: pkg.name, check, replaced: removed[i] }));
+    return pairChecks(pkg.name, without(checksHere(pkg), before), without(before, checksHere(pkg)));
   });
   return trials.sort((a, b) => Number(a.replaced === undefined) - Number(b.replaced === undefined));
+}
+
+/** An added check replaces a removed one of the same kind. The others are paired in the order of the file. */
+function pairChecks(name: string, added: HealthCheck[], removed: HealthCheck[]): Trial[] {
+  const unpaired = [...removed];
+  const ofSameKind = added.map((check) => {
+    const index = unpaired.findIndex(({ target }) => target.kind === check.target.kind);
+    return index === -1 ? undefined : unpaired.splice(index, 1)[0];
+  });
+  return added.map((check, i) => ({ name, check, replaced: ofSameKind[i] ?? unpaired.shift() }));
 }
 
 async function runOnce(name: string, { target, timeoutMs }: HealthCheck): Promise<CheckFailure | 'passes' | 'unknown'> {

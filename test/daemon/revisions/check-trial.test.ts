@@ -10,6 +10,7 @@ const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
 await once(server, 'listening');
 afterAll(() => void server.close());
 const PASSING = `{ tcp: ${(server.address() as { port: number }).port} }`;
+const passingCommand = (word: string) => `{ command: [/bin/echo, ${word}] }`;
 const FAILING = '{ interface: absent0 }';
 const ALSO_FAILING = '{ interface: absent1 }';
 
@@ -27,6 +28,7 @@ test.each([
   ['a mistyped check', PASSING, FAILING, 1, { web: 'old-passes' }],
   ['a changed check of a service that is down', FAILING, ALSO_FAILING, 1, { web: 'both-fail' }],
   ['an added check', PASSING, `${FAILING}, ${PASSING}`, 1, undefined],
+  ['a check added before a changed one', passingCommand('old'), `${FAILING}, ${passingCommand('new')}`, 1, undefined],
   ['a corrected check', FAILING, PASSING, 0, undefined],
   ['an unchanged check', FAILING, FAILING, 0, undefined],
 ])('the trial of %s', async (_, before, after, warnings, failedChecks) => {
