@@ -174,7 +174,8 @@ quorum:
 # onTargetLoss: With `quorum: none`, what a node does that has lost both its peer and its ping targets. With
 #   `surrender`, it stops serving, because it may be the one that is cut off. With `keep`, it serves while it has a
 #   link, so a node that is cut off keeps answering on its side, as with keepalived. `baton init` and `baton import`
-#   write `keep`. The key is ignored with a quorum or fence agents. See docs/configuring/quorum.md.
+#   write `keep`. With a quorum or fence agents, the key does not affect this decision. In any cluster, `keep` also
+#   lets a package run without a network that is down on all of its nodes. See docs/configuring/quorum.md.
 #   Default: `surrender`.
 onTargetLoss: surrender
 

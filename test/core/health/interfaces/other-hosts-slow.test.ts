@@ -122,6 +122,13 @@ describe('without any uplink', () => {
     expect(await play(...NO_UPLINKS, 3, heal('cut beta.eth1'), 4)).toEqual(['beta']);
   });
 
+  test('the LAN address also fails over with a fence agent', async () => {
+    const { play, lab } = await start(undefined, { fenceAgents: [{ command: ['/lab/power'] }] });
+    expect(await play(...NO_UPLINKS, 3)).toEqual([]);
+    expect(await play('stop alpha', 4)).toEqual(['beta']);
+    expect(lab.watcher.answering('10.77.0.100')).toEqual(['beta']);
+  });
+
   test('a file without "onTargetLoss: keep" still needs every network', async () => {
     const { play } = await start(undefined, { onTargetLoss: 'surrender' });
     expect(await play(...NO_UPLINKS, 3, 'power-off alpha', 4)).toEqual([]);
