@@ -5,12 +5,11 @@
  * section 2.3, and a reply whose target is the sender itself. (Linux ignores a reply to the zero or broadcast MAC
  * within one second of the entry's last update.)
  */
-import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from './ethernet.js';
+import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV4 } from './ethernet.js';
 import { ipBytes, readIpv4, UNSPECIFIED_V4 } from './ip.js';
 import { BROADCAST_MAC, isMulticastMac, MAC_ZERO, readMac, writeMac } from './mac.js';
 
 const HARDWARE_ETHERNET = 1;
-const PROTOCOL_IPV4 = 0x0800;
 const REQUEST = 1;
 const REPLY = 2;
 export const ARP_LENGTH = 28;
@@ -31,7 +30,7 @@ export function decodeArp(payload: Uint8Array): ArpPacket | ArpDropReason {
   if (payload.length < ARP_LENGTH) return 'arp-short';
   const uint16At = (offset: number): number => ((payload[offset] ?? 0) << 8) | (payload[offset + 1] ?? 0);
   if (uint16At(0) !== HARDWARE_ETHERNET || payload[4] !== 6) return 'arp-hardware';
-  if (uint16At(2) !== PROTOCOL_IPV4 || payload[5] !== 4) return 'arp-protocol';
+  if (uint16At(2) !== ETHERTYPE_IPV4 || payload[5] !== 4) return 'arp-protocol';
   const op = uint16At(6);
   if (op !== REQUEST && op !== REPLY) return 'arp-operation';
   const sha = readMac(payload, 8);
@@ -50,8 +49,8 @@ export function encodeArp(arp: ArpPacket): Uint8Array {
   bytes.set([
     0,
     HARDWARE_ETHERNET,
-    PROTOCOL_IPV4 >> 8,
-    PROTOCOL_IPV4 & 0xff,
+    ETHERTYPE_IPV4 >> 8,
+    ETHERTYPE_IPV4 & 0xff,
     6,
     4,
     0,

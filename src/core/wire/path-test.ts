@@ -8,7 +8,7 @@
  *   Ethernet 14 · IP 20 or 40 · ICMP 8 · token 12 · arrival 1 · padding
  */
 import { checksum, checksumV6 } from './checksum.js';
-import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
+import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { ipBytes, ipFamily, parseIp } from './ip.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import { parseMac } from './mac.js';
@@ -20,7 +20,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
  * (RFC 7600) and an address in the IPv6 discard prefix (RFC 6666).
  */
 export const PATH_TEST_IP = {
-  4: { etherType: 0x0800, headerBytes: 20, sourceAt: 12, source: ipBytes('192.0.0.8') },
+  4: { etherType: ETHERTYPE_IPV4, headerBytes: 20, sourceAt: 12, source: ipBytes('192.0.0.8') },
   6: { etherType: ETHERTYPE_IPV6, headerBytes: 40, sourceAt: 8, source: ipBytes('100::8') },
 } as const;
 

@@ -3,13 +3,22 @@
  * 1.4.11 (3 to 1).
  */
 import { describe, expect, it } from 'vitest';
-import {
-  contrastRatio,
-  DARK_SCHEME,
-  LIGHT_SCHEME,
-  colorNameForNode,
-  type ColorScheme,
-} from '../../../src/render/html/palette.js';
+import { DARK_SCHEME, LIGHT_SCHEME, colorNameForNode, type ColorScheme } from '../../../src/render/html/palette.js';
+
+/** Returns the WCAG 2.2 contrast ratio of two `#rrggbb` colors, from 1 to 21. */
+function contrastRatio(first: string, second: string): number {
+  const [low, high] = [luminance(first), luminance(second)].sort((a, b) => a - b) as [number, number];
+  return (high + 0.05) / (low + 0.05);
+}
+
+/** Returns the relative luminance of a color, as defined by WCAG 2.2. */
+function luminance(colour: string): number {
+  const [red, green, blue] = [1, 3, 5].map((at) => {
+    const share = parseInt(colour.slice(at, at + 2), 16) / 255;
+    return share <= 0.04045 ? share / 12.92 : ((share + 0.055) / 1.055) ** 2.4;
+  }) as [number, number, number];
+  return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+}
 
 it('the contrast ratio is computed as WCAG defines it', () => {
   expect(contrastRatio('#000000', '#ffffff')).toBeCloseTo(21, 5);
