@@ -206,6 +206,67 @@ for (const release of RELEASES.slice(1)) {
   );
 }
 
+test.skipIf(reason)(
+  'a rolling upgrade from the last release and the downgrade lose no ping and no stored data',
+  { tags: 'release', timeout: 300_000 },
+  async ({ onTestFinished }) => {
+    const lab = new NamespacesLab();
+    onTestFinished(() => lab.destroy());
+    const { holds, operate, waitForQuorum, restartWith } = controlsOf(lab);
+    const release = buildRelease(RELEASES.at(-1));
+    const packages = { web: { nodes: NODES, resources: [{ address: ADDRESS, net: 'public' }] } };
+    await lab.build(plainNetwork(NODES, [ADDRESS], { packages }));
+    for (const node of NODES) lab.install(node, release);
+    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+    lab.begin();
+    await holds('alpha');
+    await waitForQuorum();
+    const file = lab.pathOf('alpha', 'cluster.yaml');
+    writeFileSync(`${file}.new`, readFileSync(file, 'utf8').replace('200ms', '300ms'));
+    await operate('alpha', `apply ${file}.new`);
+    await operate('alpha', 'package move web --to beta');
+    await holds('beta');
+
+    /** The prober counts a lost ping 1,024 pings later. */
+    const countPings = async () => {
+      const sentBefore = lab.probes()[0]!.sent!;
+      await waitUntil('the pings are counted', () => lab.probes()[0]!.sent! > sentBefore + 2000);
+      return lab.probes()[0]!;
+    };
+    const read = async (node: string, command: string) =>
+      JSON.parse((await lab.runCommand(node, [...command.split(' '), '--json'])).stdout);
+    const readStoredData = async (node: string) => ({
+      revisions: (await read(node, 'file log')).revisions,
+      events: (await read(node, 'events')) as { event: string }[],
+      report: await read(node, 'report'),
+    });
+    const { lost } = await countPings();
+    const stored = await Promise.all(NODES.map(readStoredData));
+    expect(stored.map(({ revisions }) => revisions.length)).toEqual([2, 2, 2]);
+    const expectNothingLost = async () => {
+      expect((await countPings()).lost).toBe(lost);
+      for (const [i, { revisions, events }] of stored.entries()) {
+        const now = await readStoredData(NODES[i]!);
+        expect(now.revisions).toEqual(revisions);
+        expect(now.events.slice(0, events.length)).toMatchObject(events.map(({ event }) => ({ event })));
+        expect(now.events.slice(events.length).map(({ event }) => event)).not.toContain('state-lost');
+        expect(now.report).toMatchObject({ unreadLines: 0, packages: [{ outages: [] }] });
+        expect(now.report.packages[0].moves[0]).toMatchObject({ from: 'alpha', to: 'beta', cause: 'operator' });
+      }
+    };
+
+    for (const node of NODES) await restartWith(node);
+    await expectNothingLost();
+    for (const node of NODES) {
+      await operate(node, `node halt ${node}`);
+      await restartWith(node, release);
+      await operate(node, `node run ${node}`);
+    }
+    await expectNothingLost();
+    expect(lab.overlaps()).toEqual([]);
+  },
+);
+
 test.skipIf(whyReleasesUnavailable())(
   'the configuration digests that `npm test` expects match those that the released versions compute',
   { tags: 'release' },
