@@ -7,7 +7,13 @@ import type { LeaseGrantMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { sentAtForSequence, adoptClusterStateFromMessage } from '../replication/follower.js';
-import { compareVersions, newerVersion, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
+import {
+  compareVersions,
+  isAfterForce,
+  newerVersion,
+  type ClusterState,
+  type StateVersion,
+} from '../replication/cluster-state.js';
 import { commitVersionToReportToNode, desiredPackageStateOnNode } from '../moves/handover.js';
 import { leaseMs } from './lease-duration.js';
 import { updateCoordinatorLease } from '../elections/role.js';
@@ -93,9 +99,25 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
       continue;
     }
     const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;
-    if (isGranted || isServing(env, name, epoch)) may[name] = epoch;
+    if (isServing(env, name, epoch) || (isGranted && !runsUnderSecondQuorum(context, durable, name))) may[name] = epoch;
   }
   return may;
+}
+
+/**
+ * Returns whether a peer reports that it still runs the package under a placement from before a forced start. Nodes that
+ * missed the force may have formed a second quorum, whose leases the coordinator has not waited for.
+ */
+function runsUnderSecondQuorum(
+  { state }: MembershipContextWithoutActions,
+  { placements, version }: ClusterState,
+  name: string,
+): boolean {
+  return Object.entries(state.peers).some(([node, { health, standing }]) => {
+    const job = standing?.jobs[name];
+    if (health !== 'alive' || !job?.epoch || node === placements[name]?.giver?.node) return false;
+    return job.state !== 'halted' && job.state !== 'suspended' && isAfterForce(version, job.epoch);
+  });
 }
 
 const placementEntries = memoizeByObject(({ placements }: ClusterState) => Object.entries(placements));
