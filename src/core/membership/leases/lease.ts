@@ -15,6 +15,7 @@ import {
   type StateVersion,
 } from '../replication/cluster-state.js';
 import { commitVersionToReportToNode, desiredPackageStateOnNode } from '../moves/handover.js';
+import { exclusivePackages } from '../fencing/exclusive.js';
 import { leaseMs } from './lease-duration.js';
 import { updateCoordinatorLease } from '../elections/role.js';
 import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
@@ -106,13 +107,15 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
 
 /**
  * Returns whether a peer reports that it still runs the package under a placement from before a forced start. Nodes that
- * missed the force may have formed a second quorum, whose leases the coordinator has not waited for.
+ * missed the force may have formed a second quorum, whose leases the coordinator has not waited for. Rule X2
+ * decides for an exclusive package.
  */
 function runsUnderSecondQuorum(
-  { state }: MembershipContextWithoutActions,
+  { env, state }: MembershipContextWithoutActions,
   { placements, version }: ClusterState,
   name: string,
 ): boolean {
+  if (exclusivePackages(env.cluster).has(name)) return false;
   return Object.entries(state.peers).some(([node, { health, standing }]) => {
     const job = standing?.jobs[name];
     if (health !== 'alive' || !job?.epoch || node === placements[name]?.giver?.node) return false;
