@@ -229,16 +229,16 @@ test.skipIf(reason)(
 
     /** The prober counts a lost ping 1,024 pings later. */
     const countPings = async () => {
-      const sentBefore = lab.probes()[0]!.sent!;
-      await waitUntil('the pings are counted', () => lab.probes()[0]!.sent! > sentBefore + 2000);
+      const sentBefore = lab.probes()[0]!.sent;
+      await waitUntil('the pings are counted', () => lab.probes()[0]!.sent > sentBefore + 2000);
       return lab.probes()[0]!;
     };
-    const read = async (node: string, command: string) =>
-      JSON.parse((await lab.runCommand(node, [...command.split(' '), '--json'])).stdout);
+    const read = async (node: string, command: string): Promise<unknown> =>
+      JSON.parse((await lab.runCommand(node, [...command.split(' '), '--json'])).stdout) as unknown;
     const readStoredData = async (node: string) => ({
-      revisions: (await read(node, 'file log')).revisions,
+      ...((await read(node, 'file log')) as { revisions: object[] }),
       events: (await read(node, 'events')) as { event: string }[],
-      report: await read(node, 'report'),
+      report: (await read(node, 'report')) as { packages: { moves: object[] }[] },
     });
     const { lost } = await countPings();
     const stored = await Promise.all(NODES.map(readStoredData));
@@ -251,7 +251,7 @@ test.skipIf(reason)(
         expect(now.events.slice(0, events.length)).toMatchObject(events.map(({ event }) => ({ event })));
         expect(now.events.slice(events.length).map(({ event }) => event)).not.toContain('state-lost');
         expect(now.report).toMatchObject({ unreadLines: 0, packages: [{ outages: [] }] });
-        expect(now.report.packages[0].moves[0]).toMatchObject({ from: 'alpha', to: 'beta', cause: 'operator' });
+        expect(now.report.packages[0]!.moves[0]).toMatchObject({ from: 'alpha', to: 'beta', cause: 'operator' });
       }
     };
 
