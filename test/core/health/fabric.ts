@@ -327,7 +327,9 @@ export class Fabric {
       case 'journal':
         host.journal.push(action.entry);
         return;
+      // This network has no link details, and no hosts outside the cluster that could be sampled.
       case 'read-links':
+      case 'sample-senders':
         return;
       default:
         throw new Error(`the health stage asked for ${action.kind}`);
