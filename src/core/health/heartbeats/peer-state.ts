@@ -44,6 +44,7 @@ export interface PeerSession {
    * own ID. It is '' until one has.
    */
   accepted: string;
+  acceptedAt: Ms;
   /**
    * The ID of a new daemon instance of the peer that has not yet proved that it is live. This node names it in its
    * messages so that it can. It is '' if there is none.

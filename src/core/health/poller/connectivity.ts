@@ -251,6 +251,12 @@ export function buildConnectivityMatrix(
     if (now - at < limit && at >= by.windowFrom) return 'hears';
     return silence(of, now - by.windowFrom >= limit);
   };
+  // A cluster may have no heartbeats, and then only the poll frames establish the contact.
+  const contactSince = (nic: NicKey): Ms => {
+    const node = nic.slice(0, nic.indexOf('/'));
+    const peer = state.peers[node];
+    return Math.max(state.sessions[node]?.acceptedAt ?? NEVER, peer?.health === 'alive' ? peer.since : NEVER);
+  };
   const theirRelation = (by: NicKey, of: NicKey): ReceptionState => {
     const report = net.reports[by];
     if (report === undefined || report.at < freshAfter) return 'unknown';
@@ -261,9 +267,7 @@ export function buildConnectivityMatrix(
     const since = own[of]?.windowFrom ?? windowFrom;
     if (said - at < spanOf(of) && at >= since - fullMs / 2) return 'hears';
     // A peer drops the frames of a restarted daemon until the two have come into contact.
-    const peer = state.peers[by.slice(0, by.indexOf('/'))];
-    if (own[of] && at < state.startedAt && peer?.health === 'alive' && said - peer.since < spanOf(of))
-      return silence(of, false);
+    if (own[of] && at < state.startedAt && said - contactSince(by) < spanOf(of)) return silence(of, false);
     // Allow some slack, because a peer switches to fast polling only when our first fast poll reaches it, so its polls
     // lag behind ours.
     return silence(of, said - Math.max(at, since) >= spanOf(of) - fullMs / 4);

@@ -123,6 +123,7 @@ export function admitPeerIncarnation(
       return isCopied ? 'copied' : 'unproven';
   }
   replace(state, node, session, incarnation, isBack);
+  session.acceptedAt = now;
   return null;
 }
 
@@ -160,6 +161,7 @@ export function newSession(): PeerSession {
   const from = { beat: 0, frame: 0 };
   return {
     accepted: '',
+    acceptedAt: NEVER,
     acceptedFrom: from,
     heard: 0,
     wordAt: NEVER,

@@ -128,6 +128,35 @@ describe('invalid input has no effect (S5)', () => {
     expect(downs).toEqual([]);
   });
 
+  /** Restarts alpha's daemon after beta has returned to light polling. Only beta can confirm that eth1 sends. */
+  function restartBesideSilentPrimary(pauseMs: number, isStandbyMute: boolean): Fabric {
+    const fabric = settled();
+    Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
+    fabric.hosts['alpha']!.stopped = true;
+    fabric.run(pauseMs);
+    fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
+    for (let ms = 0; ms < 1000; ms++) {
+      const isInContact = fabric.hosts['alpha']!.state.sessions['beta']?.accepted;
+      fabric.card('alpha/eth1').dropOut = isStandbyMute && Boolean(isInContact);
+      fabric.run(1);
+    }
+    return fabric;
+  }
+
+  const PAUSES_MS = Array.from({ length: 10 }, (_, i) => 3000 + (i * DEFAULT_TIMING.pollMs) / 10);
+
+  it.each(PAUSES_MS)(
+    'a daemon that returns after %d ms does not blame a NIC for frames that its peer refused',
+    (ms) => {
+      const changes = restartBesideSilentPrimary(ms, false).hosts['alpha']!.events('nic-health', 'eth1');
+      expect(changes.map(({ to }) => to)).toEqual(['up unproven', 'up']);
+    },
+  );
+
+  it('a daemon that returns still finds a NIC whose frames stop during the first contact', () => {
+    expect(restartBesideSilentPrimary(3000, true).hosts['alpha']!.verdict('eth1')).toBe('down mute');
+  });
+
   it('an authenticated poll frame from a node or NIC that is not in the configuration file is dropped', () => {
     const fabric = settled();
     const poll = decodePoll(from(fabric, 'beta/eth1', 'alpha/eth0'), clusterNameHash('shop'), fakeAuthTag, [
