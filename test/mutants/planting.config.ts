@@ -1,6 +1,7 @@
 /** The vitest configuration for `tested-slow.test.ts`. It runs the sources with the planted bug that BATON_PLANTED names. */
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { RELEASE_TAG } from '../suites.js';
 import { REPO_ROOT } from './build.js';
 import { applyMutant } from './mutant.js';
 import { UNIT_TESTED_MUTANTS } from './tested.js';
@@ -12,5 +13,5 @@ export default defineConfig({
   plugins: [
     { name: 'planting', enforce: 'pre', transform: (text, path) => applyMutant(bug, relative(REPO_ROOT, path), text) },
   ],
-  test: { include: [bug.test.file], testNamePattern: bug.test.name },
+  test: { include: [bug.test.file], testNamePattern: bug.test.name, tags: [{ name: RELEASE_TAG }] },
 });
