@@ -211,6 +211,8 @@ export function nicKey(node: string, nic: string): NicKey {
   return key;
 }
 
+export const nodeOf = (key: NicKey): string => key.slice(0, key.indexOf('/'));
+
 /** Returns the local NICs on a network that have carrier. */
 export function nicsWithCarrier(state: HealthState, net: NetState): NicState[] {
   const withCarrier: NicState[] = [];

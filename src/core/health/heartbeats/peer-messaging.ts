@@ -11,7 +11,7 @@ import {
   sendHeartbeatWithParts,
 } from './heartbeat-sender.js';
 import { updateHeartbeatDeadlineForPeer, updatePeerHealthAndAlarms } from './heartbeat-schedule.js';
-import { countDroppedInput, NEVER, type HealthState } from '../state.js';
+import { countDroppedInput, NEVER, nodeOf, type HealthState } from '../state.js';
 import { isPeerNetUp } from '../interfaces/nic-index.js';
 
 /** The recurring parts that a stage other than membership owns. */
@@ -108,5 +108,5 @@ export function isNetUp(env: NodeEnvironment, state: HealthState, node: string, 
 /** Returns the node whose NIC last sent poll frames from that MAC address, or null if there is none. */
 export function nodeOfMac(state: HealthState, mac: string): string | null {
   const key = Object.keys(state.macs).find((each) => state.macs[each] === mac);
-  return key === undefined ? null : key.slice(0, key.indexOf('/'));
+  return key === undefined ? null : nodeOf(key);
 }

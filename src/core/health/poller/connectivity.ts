@@ -6,7 +6,7 @@
 import { AGE_NO_FRAME_RECEIVED } from '../../wire/poll.js';
 import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../../wire/poll-content.js';
 import type { Ms } from '../../input.js';
-import { nicsWithCarrier, NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
+import { nicsWithCarrier, NEVER, nicKey, nodeOf, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/nic-state.js';
 import { reportedPingTargetState } from '../targets/target.js';
 import {
@@ -234,7 +234,7 @@ export function buildConnectivityMatrix(
 
   // Returns whether a NIC's node is in slow (light) polling. Only that node's polling NICs can then be expected to
   // send, and at a quarter of the fast rate.
-  const isLight = (of: NicKey): boolean => net.peers[of.slice(0, of.indexOf('/'))] === 'light';
+  const isLight = (of: NicKey): boolean => net.peers[nodeOf(of)] === 'light';
   const spanOf = (of: NicKey): Ms => frames * (isLight(of) ? env.cluster.timing.pollMs : fullMs);
   const owesFrames = (of: NicKey): boolean => {
     const sender = state.senders[of];
@@ -253,7 +253,7 @@ export function buildConnectivityMatrix(
   };
   // A cluster may have no heartbeats, and then only the poll frames establish the contact.
   const contactSince = (nic: NicKey): Ms => {
-    const node = nic.slice(0, nic.indexOf('/'));
+    const node = nodeOf(nic);
     const peer = state.peers[node];
     return Math.max(state.sessions[node]?.acceptedAt ?? NEVER, peer?.health === 'alive' ? peer.since : NEVER);
   };
@@ -284,7 +284,7 @@ export function buildConnectivityMatrix(
   };
   // If the sender's heartbeats have been missing on every network too, its silence is not the fault of one local NIC.
   const wasAway = (of: NicKey): boolean => {
-    const peer = state.peers[of.slice(0, of.indexOf('/'))];
+    const peer = state.peers[nodeOf(of)];
     return peer !== undefined && peer.paths.length > 0 && (peer.health !== 'alive' || now - peer.since < windowMs);
   };
   const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean =>

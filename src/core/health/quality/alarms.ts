@@ -4,7 +4,7 @@ import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import { describeSwitchPort } from './link-facts.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
-import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { nicKey, nodeOf, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { hasTargetFault } from '../targets/target-quality.js';
 import { explainTable, type LocatedFault } from './faults.js';
 import { hasAddresses } from './load.js';
@@ -136,5 +136,5 @@ function findOutcome(
   if (standby !== undefined) return { kind: 'can-switch', to: standby };
   if (served.length === 0) return { kind: 'no-clean-standby' };
   if (cleaner.length === 0) return { kind: 'nothing-better' };
-  return { kind: 'can-move', package: served[0]!, to: cleaner[0]!.split('/')[0]! };
+  return { kind: 'can-move', package: served[0]!, to: nodeOf(cleaner[0]!) };
 }

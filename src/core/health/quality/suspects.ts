@@ -4,6 +4,7 @@
  */
 import type { Ms } from '../../input.js';
 import type { Attachment, FaultPlace } from '../../reporting/link-status.js';
+import { nodeOf } from '../state.js';
 
 /** `to` is a NIC or a ping target. */
 export interface Path {
@@ -37,7 +38,6 @@ export interface Suspect {
   explains: Path[];
 }
 
-export const nodeOf = (nic: string): string => nic.slice(0, nic.indexOf('/'));
 export const isToTarget = ({ to }: Path): boolean => !to.includes('/');
 const keyOf = ({ from, to }: Path): string => `${from} ${to}`;
 const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];

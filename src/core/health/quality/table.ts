@@ -3,14 +3,14 @@ import type { Ms } from '../../input.js';
 import type { PathQualityStatus, PathState } from '../../reporting/link-status.js';
 import type { PathMeasurement, Tally } from '../../wire/link-probe.js';
 import type { NetState } from '../interfaces/nic-state.js';
-import { NEVER, type HealthContextWithoutActions } from '../state.js';
+import { NEVER, nodeOf, type HealthContextWithoutActions } from '../state.js';
 import { measureTargetPaths } from '../targets/target-quality.js';
 import { surveyDeliveries, type Deliveries, type Delivery } from './delivery.js';
 import { buildLossMatrix, limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
 import { delayBelowLimit } from './reception.js';
 import type { Reception } from './state.js';
-import { isToTarget, nodeOf, type Path } from './suspects.js';
+import { isToTarget, type Path } from './suspects.js';
 
 export interface PathRow extends Omit<PathMeasurement, 'state'>, Partial<Pick<Delivery, 'heardAt' | 'deadBy'>> {
   from: string;

@@ -2,7 +2,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { locateFaults } from '../../../../src/core/health/quality/locate.js';
-import { nodeOf, type Evidence, type Path } from '../../../../src/core/health/quality/suspects.js';
+import type { Evidence, Path } from '../../../../src/core/health/quality/suspects.js';
+import { nodeOf } from '../../../../src/core/health/state.js';
 import type { FaultPlace } from '../../../../src/core/reporting/link-status.js';
 import { SEED } from '../../../seed.js';
 
