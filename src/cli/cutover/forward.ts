@@ -3,9 +3,7 @@
  * they get a lifetime, and then adopts them in place (core/takeover/floating/first-claim.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runTool } from '../../../drivers/host-tool.js';
 import { routeOfResource } from '../../config/host-commands.js';
-import { PACKAGE_ROUTE_PROTOCOL } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findFloatingAddress, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
@@ -27,13 +25,13 @@ import {
 } from './context.js';
 import { inspectKeepalived, killKeepalived, retireKeepalived, startKeepalived } from './keepalived.js';
 import { readyLock, readyPackages } from './locks.js';
+import { adoptRoute } from './routes.js';
 import { hasSystemd, run, succeeds, waitUntilClear } from './system.js';
 
 /** How long a node that serves every virtual IP waits for the others, which should have been cut over before it. */
 const STANDBY_WAIT_MS = 10_000;
 /** The time in which the other masters see the lock, and in which clients act on an announcement. */
 const SETTLE_MS = 1200;
-const RTPROT_KEEPALIVED = 18;
 
 interface LiveAddress {
   address: HostAddress;
@@ -107,17 +105,6 @@ async function releaseAddresses(live: readonly LiveAddress[]): Promise<void> {
   }
 }
 
-/** Replaces keepalived's routes with those of the packages. They would otherwise stay behind when a package moves. */
-async function releaseRoutes({ cluster }: CutoverContext, live: readonly LiveAddress[]): Promise<void> {
-  const mine = cluster.packages.filter(({ name }) => live.some((one) => one.package === name));
-  for (const route of mine.flatMap(({ resources }) => resources.flatMap((it) => routeOfResource(it) ?? []))) {
-    const add = `route append proto ${PACKAGE_ROUTE_PROTOCOL} ${route}\n`;
-    const remove = `route delete proto ${RTPROT_KEEPALIVED} ${route}\n`;
-    // IPv6 does not allow both at once. If this fails, the package adds its route itself.
-    await runTool('ip', ['-batch', '-'], { input: route.includes(':') ? remove + add : add + remove });
-  }
-}
-
 /** Deletes the macvlans of keepalived's `use_vmac`, which have a VRRP MAC address (RFC 5798 section 7.3). */
 async function deleteVrrpInterfaces({ self }: CutoverContext): Promise<void> {
   for (const { nic, kind, mac, below } of await listHostNics()) {
@@ -128,9 +115,11 @@ async function deleteVrrpInterfaces({ self }: CutoverContext): Promise<void> {
 }
 
 async function adoptPackages(context: CutoverContext, live: readonly LiveAddress[]): Promise<void> {
-  const { self, log } = context;
+  const { cluster, self, log } = context;
+  const mine = cluster.packages.filter(({ name }) => live.some((one) => one.package === name));
+  const routes = mine.flatMap(({ resources }) => resources.flatMap((it) => routeOfResource(it) ?? []));
   const adopt = async (): Promise<void> => {
-    await releaseRoutes(context, live);
+    for (const route of routes) await adoptRoute(route);
     await releaseAddresses(live);
     for (const name of new Set(live.map((one) => one.package))) {
       const placed = async (): Promise<NodeStatus['packages'][number] | undefined> =>

@@ -114,11 +114,16 @@ describe.skipIf(!asRoot)('a gateway pair (needs root)', { timeout: 200_000 }, ()
       for (const name of ['beta', 'alpha'] as const) {
         await servers.succeed(name, 'baton daemon > $OWN/log 2>&1 &');
         await expect.poll(async () => (await servers.on(name, 'baton status')).text, PATIENTLY).toContain('gateway');
-        await servers.succeed(name, 'baton cutover --timeout 30');
+        // A route that is missing for a moment shows only at this rate.
+        const cutOver = (): Promise<string> => servers.succeed(name, 'baton cutover --timeout 30');
+        expect(await servers.lostPingsDuring(cutOver, far, 0.001)).toBe(0);
       }
       await vi.waitFor(() => servers.succeed('alpha', 'baton status --check'), PATIENTLY);
     }, far);
     expect(lost).toBe(0);
+    expect(servers.spaces.alpha.ip('route show table all').match(/^default .*/gm)).toEqual([
+      expect.stringContaining('proto 184'),
+    ]);
     expect(servers.spaces.alpha.ip('-6 route show fe80::/64 dev eth0')).toMatch(/^fe80(?![^]*expires)/);
     await servers.succeed('alpha', 'baton node halt alpha');
     await expect.poll(() => servers.spaces.alpha.ip('route show table all'), PATIENTLY).not.toContain('default');

@@ -86,8 +86,8 @@ exec ip netns exec ${lan.name.replace(/lan$/, '')}$1 unshare --uts sh -c 'hostna
   }
 
   /** Returns the number of pings that are lost while `work` runs. */
-  async lostPingsDuring(work: () => Promise<unknown>, address = VIP): Promise<number> {
-    const ping = spawn('ip', ['netns', 'exec', this.lan.name, 'ping', '-n', '-i', '0.05', '-w', '190', address]);
+  async lostPingsDuring(work: () => Promise<unknown>, address = VIP, intervalS = 0.05): Promise<number> {
+    const ping = spawn('ip', ['netns', 'exec', this.lan.name, 'ping', '-n', `-i${intervalS}`, '-w', '190', address]);
     let output = '';
     ping.stdout.on('data', (chunk) => (output += String(chunk)));
     const closed = once(ping, 'close');
@@ -95,7 +95,8 @@ exec ip netns exec ${lan.name.replace(/lan$/, '')}$1 unshare --uts sh -c 'hostna
     await closed;
     const answered = [...output.matchAll(/bytes from .* icmp_seq=(\d+)/g)].map(([, number]) => Number(number));
     const sent = Number(/(\d+) packets transmitted/.exec(output)![1]);
-    expect(output).not.toMatch(/DUP!|errors/);
+    expect(output.match(/^From .*|.*DUP!.*/gm), 'errors and duplicates').toBeNull();
+    expect(output).not.toContain('errors');
     // The last ping may still be on its way.
     return sent - 1 - answered.filter((number) => number < sent).length;
   }
