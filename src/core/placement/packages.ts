@@ -225,7 +225,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
     digest: '',
   };
   const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
-  // A network counts as up while any of its interfaces is, but clients are cut off if a lock keeps it on a failed one.
+  // A network counts as up while any of its interfaces is, but the clients of a stranded one are cut off.
   for (const [node, { nets }] of Object.entries(snapshot.nodes))
     for (const net in nets) if (isNetStranded(env, membershipState, node, net)) nets[net] = false;
   const { orders } = snapshot.document;

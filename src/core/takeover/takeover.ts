@@ -29,6 +29,7 @@ import type { PermissionToServePackages, PeerLookupAndMessaging, TakeoverContext
 import { notePackagesServedByPeer } from './floating/first-claim.js';
 import { initializePackageJobs } from './floating/job.js';
 import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
+import { withholdsAddressAfterLinkLoss } from './floating/placing.js';
 import { netsAffectedByInput } from './own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
 import { canSkipNetEvaluation } from './switch/interface-failover.js';
@@ -102,8 +103,12 @@ function reportStrandedNets({ env, state, now, health, membership }: TakeoverSta
   const stranded: number[] = [];
   for (const [index, own] of env.self.nets.entries()) {
     const net = state.nets[own.net];
-    if (net?.refused == null || nicVerdict(health, net.active).health !== 'down') continue;
-    if (isNetUp(env, health, env.self.name, own.net)) stranded.push(index);
+    if (net === undefined) continue;
+    const isStranded =
+      nicVerdict(health, net.active).health === 'down'
+        ? net.refused != null && isNetUp(env, health, env.self.name, own.net)
+        : withholdsAddressAfterLinkLoss({ env, state, now }, net);
+    if (isStranded) stranded.push(index);
   }
   setStrandedNets({ env, state: membership, now }, health, stranded);
 }

@@ -70,7 +70,7 @@ export interface NodeHealthFlags {
   cannotNotify?: true;
   /** Absent if no test fails. */
   failedTests?: ReadinessTest[];
-  /** The node's networks, by index, that stay on a failed interface although another one works. Absent if none does. */
+  /** The node's networks, by index, whose clients are cut off although an interface works. Absent if there is none. */
   strandedNets?: number[];
   /** The whole seconds for which the node has run since its boot without meeting its peer (rule O9). */
   newcomerForS?: number;

@@ -1,6 +1,7 @@
 /**
- * Shares which networks are stranded: they stay on a failed interface although another one works, for example because
- * of a lock. Their clients are cut off. Placement still counts such a network as up, so that a lock moves no package.
+ * Shares which networks are stranded: their clients are cut off although an interface works. Such a network stays on a
+ * failed interface, for example because of a lock, or its virtual IPs wait for the host's network scripts. Placement
+ * still counts it as up, so that neither moves a package.
  */
 import { isDeepEqual } from '../../base/equality.js';
 import type { HealthState } from '../../health/state.js';

@@ -33,6 +33,7 @@ import { floatingInterfaceNames, addressIdOn, findFloatingAddressOn } from '../f
 import { orphanedPrefixRoutes } from '../prefix-routes.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
+import type { NetState } from '../switch/state.js';
 import { metricField, withHostRoutes } from './host-route.js';
 import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
 import { isSingle, withPrefixLengthForReplies } from './reply-route.js';
@@ -181,6 +182,19 @@ function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found
   }
   delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
   return sharesSubnet || env.jobs[floating.package]?.state === 'running';
+}
+
+/** Returns whether `waitsForHost` prolongs the outage of a running package that began with a lost link. */
+export function withholdsAddressAfterLinkLoss(
+  context: Pick<TakeoverContext, 'env' | 'state' | 'now'>,
+  net: NetState,
+): boolean {
+  const { env, now } = context;
+  if (net.linkLost === null || !isWaitingForHostScripts(net, now)) return false;
+  const mayBeInKernel = kernelAddressLookup(context);
+  return floatingAddresses(env.cluster).some(
+    (it) => it.net === net.net && env.jobs[it.package]?.state === 'running' && !mayBeInKernel([it]),
+  );
 }
 
 /** Returns the steps that bring up the macvlans in use. Macvlans stay down until they are needed. */
