@@ -54,6 +54,11 @@ function lacksQuorum({ members, report }: Incident): boolean {
   return report?.severity === 'critical' && Object.values(members).some((it) => it.event === 'no-quorum' && isOpen(it));
 }
 
+function reportsAbsenceOf({ members, report }: Incident, node: string): boolean {
+  const lead = report && !report.isUnsent ? members[report.lead] : undefined;
+  return lead?.node === node && (lead.event === 'node-stopped' || lead.event === 'node-lost');
+}
+
 /** Returns the problems that were open before a restart. An incident of a version up to 0.4.0 is converted in place. */
 export function restoreIncident({ members, report }: Incident): Condition[] {
   for (const member of report?.event === undefined ? Object.values(members) : []) {
@@ -235,9 +240,12 @@ export class Incidents {
         ? !this.#isWithin(it.since, GROUPING_DELAY_MAX_MS)
         : !this.#isWithin(it.since) && !this.#isConsequence(it);
     const first = untold.find(lasts);
-    if (first === undefined) return;
-    const { members } = this.#openIncident(incident.isShared, first.since);
-    for (const member of untold) {
+    if (first !== undefined) this.#splitOff(incident, untold, first.since);
+  }
+
+  #splitOff(incident: Incident, leaving: readonly IncidentMember[], openedAt: number): void {
+    const { members } = this.#openIncident(incident.isShared, openedAt);
+    for (const member of leaving) {
       members[member.key] = member;
       delete incident.members[member.key];
     }
@@ -334,6 +342,11 @@ export class Incidents {
     const severity = SEVERITIES.findLast((level) => news.some((it) => it.severity === level));
     const isWorse =
       severity !== undefined && (report.isUnsent || (severity === 'warning' && report.severity === 'info'));
+    if ((severity === 'critical' || isWorse) && reportsAbsenceOf(incident, sender)) {
+      // The sender does not know this incident, so it opens a new one, and would never resolve this one.
+      this.#splitOff(incident, news, Math.min(...news.map(({ since }) => since)));
+      return [];
+    }
     let messages: NotificationMessage[] = [];
     if (severity === 'critical' || (members.some(isCritical) && endedOutages.length > 0)) {
       messages = this.#raise(incident, 'critical', sender, endedOutages);

@@ -228,3 +228,22 @@ test.each([
     expect(unresolved(messages)).toEqual([]);
   }
 });
+
+test('a node reports the return of its peer, even if that peer reports the next fault', async () => {
+  // The second package keeps the role of the coordinator on alpha.
+  const common = { nodes: PAIR.nodes, failback: 'automatic' };
+  const packages = {
+    web: { ...common, resources: [ADDRESS], checks: CHECKS },
+    mail: { ...common, resources: [{ ...ADDRESS, address: '10.77.0.101' }] },
+  };
+  const { person } = await messagesFor({ ...PAIR, file: { ...PAIR.file, packages } }, [
+    ['stop alpha', 10, 20],
+    ['service-off alpha web', 50, 65],
+  ]);
+  const raised = person.filter(({ state }) => state === 'raised');
+  expect(raised).toMatchObject([
+    { event: 'node-stopped', sender: 'beta' },
+    { event: 'check-failed', sender: 'alpha' },
+  ]);
+  expect(person.flatMap(({ ends }) => ends ?? []).sort()).toEqual(raised.map(({ id }) => id).sort());
+});
