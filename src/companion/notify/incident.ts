@@ -48,4 +48,6 @@ export interface IncidentReport extends Report {
   isUnsent?: boolean;
   /** The severity with which it may have arrived nevertheless. Its ID must not be used for another. */
   attempted?: Severity;
+  /** The peers that were away before the first message, and so do not know its ID. Versions up to 0.5.0 did not store them. */
+  missedBy?: string[];
 }

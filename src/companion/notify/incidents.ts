@@ -4,6 +4,8 @@
  */
 import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
+import type { NodeStatus } from '../../core/status.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Condition } from './conditions.js';
 import type { Incident, IncidentMember, IncidentReport, Occurrence } from './incident.js';
 import { causeRank, isRootCause, raisedWording, recoveredWording } from './incident-text.js';
@@ -54,9 +56,11 @@ function lacksQuorum({ members, report }: Incident): boolean {
   return report?.severity === 'critical' && Object.values(members).some((it) => it.event === 'no-quorum' && isOpen(it));
 }
 
-function reportsAbsenceOf({ members, report }: Incident, node: string): boolean {
-  const lead = report && !report.isUnsent ? members[report.lead] : undefined;
-  return lead?.node === node && (lead.event === 'node-stopped' || lead.event === 'node-lost');
+/** Returns the peers that are offline, or have been during the incident. */
+function absentPeers(status: NodeStatus, members: readonly IncidentMember[]): string[] {
+  const absences = members.filter(({ event }) => event === 'node-stopped' || event === 'node-lost');
+  const peers = status.peers.map(({ node }) => node);
+  return peers.filter((name) => !isNodeOnline(status, name) || absences.some(({ node }) => node === name));
 }
 
 /** Returns the problems that were open before a restart. An incident of a version up to 0.4.0 is converted in place. */
@@ -342,7 +346,7 @@ export class Incidents {
     const severity = SEVERITIES.findLast((level) => news.some((it) => it.severity === level));
     const isWorse =
       severity !== undefined && (report.isUnsent || (severity === 'warning' && report.severity === 'info'));
-    if ((severity === 'critical' || isWorse) && reportsAbsenceOf(incident, sender)) {
+    if ((severity === 'critical' || isWorse) && !report.isUnsent && report.missedBy?.includes(sender)) {
       // The sender does not know this incident, so it opens a new one, and would never resolve this one.
       this.#splitOff(incident, news, Math.min(...news.map(({ since }) => since)));
       return [];
@@ -378,6 +382,7 @@ export class Incidents {
       ? { id: report.id, time: new Date(incident.openedAt).toISOString() }
       : { id: hashId(report.id, 'raised', ++report.updates), time: new Date(wall).toISOString(), escalates: report.id };
     const lead = isFirst ? undefined : members.find((it) => isCritical(it) && !it.isReported);
+    if (report.isUnsent) report.missedBy = absentPeers(status, members);
     Object.assign(report, { severity, teller, at: wall, isUnsent: false });
     for (const member of members) member.isReported = true;
     if (teller !== status.node) return [];

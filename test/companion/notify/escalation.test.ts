@@ -36,14 +36,18 @@ function problem(event: NotifyEvent, severity: Severity, more: Partial<Condition
 }
 
 /** Returns a function that shows the problems to the coordinator for some seconds, and returns what the coordinator sends. */
-function coordinator(): (problems: Condition[], seconds: number, quorum?: boolean) => string[] {
+function coordinator(): (problems: Condition[], seconds: number, quorum?: boolean, status?: object) => string[] {
   const tracker = new ProblemTracker([], 1000, false);
   const incidents = new Incidents([], { cluster: 'shop', sender: 'alpha' }, tracker, () => false);
   let now = 0;
-  return (problems, seconds, quorum = true) =>
+  return (problems, seconds, quorum = true, status = {}) =>
     Array.from({ length: seconds }, () => {
       now += 1000;
-      return incidents.update(tracker.update(problems, [], { ...statusWith(quorum), now }, now), [], () => true);
+      return incidents.update(
+        tracker.update(problems, [], { ...statusWith(quorum), ...status, now }, now),
+        [],
+        () => true,
+      );
     })
       .flat()
       .map(({ severity, state, event }) => `${severity} ${state} ${event}`);
@@ -152,4 +156,17 @@ test('a long outage that ended before any node could report it is summarized, ex
   const during = Array.from({ length: 15 }, (_, second) => sees([deadNic, webDown], 1, second % 2 === 1));
   expect(during.flat()).toEqual([]);
   expect(sees([deadNic], 300)).toEqual(['critical over nic-down']);
+});
+
+test.each([
+  ['resolves an incident that the next sender has missed', 'left', ['warning over check-failed']],
+  ['leaves an incident to the next sender if that knows it', 'alive', []],
+])('a node %s', (_, health, recoveries) => {
+  const sees = coordinator();
+  const check = problem('check-failed', 'warning', { node: 'beta', package: 'web' });
+  expect(sees([check], 10, true, { peers: [{ node: 'beta', health }] })).toEqual(['warning raised check-failed']);
+  const ledByBeta = { membership: { coordinator: 'beta', quorum: true } };
+  expect(sees([], 10, true, ledByBeta)).toEqual([]);
+  expect(sees([webDown], 10, true, ledByBeta)).toEqual([]);
+  expect(sees([], 100, true, ledByBeta)).toEqual(recoveries);
 });
