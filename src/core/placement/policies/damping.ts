@@ -187,6 +187,8 @@ export function trackFailoverCounts(
   { state, now }: PlacementStageContext,
   orders: OperatorOverrides['packages'],
 ): void {
+  // A new coordinator may have discarded the proposal of a package's first failover, and its whole entry with it.
+  for (const series of SERIES) retainEntries(state[series] ?? {}, (name) => Object.hasOwn(orders, name));
   for (const [name, order] of Object.entries(orders))
     for (const series of SERIES) {
       const { resets = 0 } = order;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../../src/config/cluster.js';
 import type { RecentFailoverSeries } from '../../../../src/core/membership/replication/cluster-state.js';
-import { withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';
+import { trackFailoverCounts, withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';
 import { decidePlacements } from '../../../../src/core/placement/placement.js';
 import { updatePackageAlarms } from '../../../../src/core/placement/reporting/report.js';
 import { ENGLISH } from '../../../../src/render/wording/english.js';
@@ -167,3 +167,18 @@ describe('the failover back-off', () => {
     expect(next(setup)).toEqual(failovers);
   });
 });
+
+test.each(['failovers', 'probeFailovers'] as const)(
+  'L6: a discarded proposal does not start the back-off of %s',
+  (series) => {
+    const state = {} as PlacementStageContext['state'];
+    const proposed = { web: { [series]: { count: 1, kind: 'node', backOffMs: 1000 } } };
+    const track = (now: number, orders: typeof proposed | Record<string, never>): void =>
+      trackFailoverCounts({ state, now } as PlacementStageContext, orders);
+    track(1000, proposed);
+    track(2000, {});
+    track(5000, proposed);
+    track(5500, proposed);
+    expect(state[series]).toMatchObject({ web: { count: 1, at: 5000 } });
+  },
+);
