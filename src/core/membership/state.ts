@@ -190,7 +190,7 @@ export interface MembershipPeer {
   aliveAt: Ms;
   /** The sequence number of the heartbeat that carried `standing`. */
   headerSequence?: number;
-  /** The time since which the peer's heartbeats have arrived without a gap that made it suspect. */
+  /** The time since which the peer's heartbeats have arrived without a gap of half of `nodeTimeout`. */
   steadyAt: Ms;
 }
 

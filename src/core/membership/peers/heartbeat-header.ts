@@ -87,7 +87,9 @@ export function syncPeerHealthAndListLeaving(
     if (current.health === 'left' && known.health !== 'left') gone.push(name);
     const isBack = current.health === 'alive' && known.health !== 'alive' && known.health !== 'suspect';
     if (isBack || current.incarnation !== known.incarnation) known.aliveAt = state.now;
-    if (current.health === 'alive' && known.health !== 'alive') known.steadyAt = state.now;
+    // A pause of this daemon does not make the peer suspect, but the peer had nothing to answer in that time.
+    const hadGap = known.health !== 'alive' || current.heardAt - known.heardAt > env.cluster.timing.nodeTimeoutMs / 2;
+    if (current.health === 'alive' && hadGap) known.steadyAt = state.now;
     known.health = current.health;
     known.heardAt = current.heardAt;
     known.otherFileAt = current.otherFileAt;

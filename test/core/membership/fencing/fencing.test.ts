@@ -50,6 +50,21 @@ describe('when a node is fenced', () => {
     expect(agentRuns(runWithSilentNode(one, 1200))).toHaveLength(1);
   });
 
+  test('S27: after a pause that was too short to be reported, the coordinator gives a node nodeTimeout to answer', () => {
+    const one = fencingFixture({ fence: 'none' });
+    const hearWithoutAnswers = (forMs: number): void => {
+      for (const until = one.now + forMs; one.now < until; runWithSilentNode(one, 100)) {
+        one.receiveHeader('beta', { version: makeVersion(1, 2) });
+      }
+    };
+    hearWithoutAnswers(100);
+    one.setTime(one.now + 500);
+    hearWithoutAnswers(900);
+    expect(agentRuns(one)).toEqual([]);
+    hearWithoutAnswers(200);
+    expect(agentRuns(one)).toHaveLength(1);
+  });
+
   test('after its own stall, the coordinator reads the waiting heartbeats before it runs an agent again', () => {
     const one = finishAgent(runWithSilentNode(fencingFixture(), 1200), AGENT_FAILED);
     runWithSilentNode(one, 1900).setTime(one.now + 300);
