@@ -51,13 +51,8 @@ function patroniConfig(node: string, folder: string): string {
     restapi: { listen: '0.0.0.0:8008', connect_address: `${NODES[node]}:8008` },
     etcd3: { hosts: '10.77.0.9:2379' },
     bootstrap: {
-      // Patroni's default of 30 s before a failover would only make the test longer.
-      dcs: {
-        ttl: 8,
-        loop_wait: 1,
-        retry_timeout: 3,
-        postgresql: { use_pg_rewind: true, parameters: { wal_keep_size: '512MB' } },
-      },
+      // `ttl` and `retry_timeout` keep their defaults, or Patroni would demote itself after one slow request to etcd.
+      dcs: { loop_wait: 1, postgresql: { use_pg_rewind: true, parameters: { wal_keep_size: '512MB' } } },
       initdb: ['no-sync'],
       pg_hba: ['host all all all trust', 'host replication all all trust'],
     },
@@ -177,12 +172,9 @@ describe.skipIf(reason !== null)(`the Patroni recipe ${reason ?? ''}`, () => {
     await sleep(2500);
     process.kill(pid, 'SIGCONT');
     await expectHealthyPair();
-    expect(
-      lab
-        .journal()
-        .slice(since)
-        .filter(({ event }) => event === 'package'),
-    ).toEqual([]);
+    const events = lab.journal().slice(since);
+    const changes = events.filter(({ event }) => event === 'package');
+    expect(changes, JSON.stringify(events)).toEqual([]);
     for (const patroni of patronis.values()) expect(patroni.stderrTail).not.toMatch(/BrokenPipe|ConnectionReset/);
   });
 
