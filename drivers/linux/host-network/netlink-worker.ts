@@ -20,6 +20,7 @@ import type {
 } from './netlink-worker-port.js';
 import { KernelStateCache } from './kernel-state-cache.js';
 import { LinkReader } from '../link-details/link-reader.js';
+import { waitForLocalRoutes } from './local-route.js';
 import { MulticastMemberships } from './multicast.js';
 import { ALL_NOTIFICATIONS, isBulkRouteChange, NO_BULK_ROUTES } from '../netlink/bulk-routes.js';
 import { type NetlinkMessage, NetlinkError } from '../netlink/message.js';
@@ -176,10 +177,13 @@ export class NetlinkWorker {
     // iteration.
     this.#monitor.drain();
     const results = actions.map((action) => this.#applyChange(action));
+    const steps = actions.flatMap((action) => [...action.steps, ...(action.undo ?? [])]);
+    // An interface failover has `undo`. Its clients are already cut off, so its announcements must not wait.
+    const hasUndo = actions.some(({ undo }) => undo !== undefined);
+    if (!hasUndo && results.every(({ failed }) => !failed)) waitForLocalRoutes(steps, this.#tools);
     // The results share one message. A message wakes the engine, which may take the processor away from this thread.
     this.#post(results.length === 1 ? results[0]! : { kind: 'joined-results', results });
-    const steps = actions.flatMap((action) => [...action.steps, ...(action.undo ?? [])]);
-    const mayWait = actions.every(({ undo }) => undo === undefined) && steps.every(isAddressStep);
+    const mayWait = !hasUndo && steps.every(isAddressStep);
     // Schedule the delayed scan before reading the netlink notifications that these changes caused, because those would
     // schedule an earlier scan.
     if (mayWait && this.#scanTimer === undefined) this.#scanAfter(AFTER_ADDRESSES_MS);

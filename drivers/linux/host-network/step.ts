@@ -33,7 +33,7 @@ const ALREADY_EXISTS = ['EEXIST'];
 const ALREADY_GONE = ['ENOENT', 'ESRCH', 'EADDRNOTAVAIL', 'ENODEV', 'ENXIO'];
 
 export interface KernelStepContext {
-  session: Pick<RtnetlinkSession, 'request' | 'requestAll' | 'dump' | 'filters'>;
+  session: Pick<RtnetlinkSession, 'request' | 'requestAll' | 'get' | 'dump' | 'filters'>;
   names: InterfaceNameLookup & { indexByPreviousName(nic: string): number | undefined };
   memberships: Pick<MulticastMemberships, 'join' | 'leave'>;
   linkOf(nic: string): Link | undefined;

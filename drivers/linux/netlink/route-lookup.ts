@@ -4,6 +4,7 @@ import { AF } from '../native/socket.js';
 import {
   attribute,
   attributeMap,
+  attributeU32,
   decodeMessages,
   encodeMessage,
   NetlinkError,
@@ -18,6 +19,8 @@ const NETLINK_ROUTE = 0;
 const RTA = { destination: 1, interface: 4, gateway: 5, via: 18 } as const;
 /** The size of struct rtmsg. */
 const FIXED_BYTES = 12;
+const TYPE_OFFSET = 7;
+const RTN_LOCAL = 2;
 /** The replies to this many requests fit in the socket's receive buffer. */
 const LOOKUPS_PER_REQUEST = 32;
 
@@ -63,6 +66,17 @@ export function mayHaveDefaultRoute(session: RtnetlinkSession, family: 4 | 6): b
   } catch (error) {
     if (!(error instanceof NetlinkError)) throw error;
     return !NO_ROUTE.includes(error.code);
+  }
+}
+
+/** Returns whether the kernel delivers packets for this address of that interface to the host itself. */
+export function hasLocalRoute(session: Pick<RtnetlinkSession, 'get'>, address: string, ifindex: number): boolean {
+  const parts = [...lookupParts(address), attributeU32(RTA.interface, ifindex)];
+  try {
+    return session.get(RTM_GETROUTE, parts, (route) => route[TYPE_OFFSET] === RTN_LOCAL);
+  } catch (error) {
+    if (!(error instanceof NetlinkError)) throw error;
+    return false;
   }
 }
 

@@ -5,6 +5,7 @@ import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/hands-cases.ts', import.meta.url);
 const foreignTables = new URL('./inside/foreign-tables.ts', import.meta.url);
+const localRoutes = new URL('./inside/local-routes.ts', import.meta.url);
 type Cases = typeof cases;
 
 /** Each test starts one or two processes, which transpile the modules that they load. */
@@ -64,6 +65,18 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
 
   it('the netlink worker reports an IPv6 address that it just added before the kernel sends its notification', async () => {
     expect(await call('addressesUnseen')).toBe(0);
+  });
+
+  it.for(['fd08', 'fe80'])(
+    'a new address in %s::/64 is reported only when the kernel accepts its packets',
+    async (prefix) => {
+      expect(await ns.call(localRoutes, 'countReports', prefix, 20)).toEqual({ reports: 20, early: 0 });
+    },
+  );
+
+  it('a new IPv6 address is reported even if a routing rule hides its local route', async () => {
+    const counts = await ns.call(localRoutes, 'countReports', 'fd08', 1, '-6 rule delete priority 0');
+    expect(counts).toEqual({ reports: 1, early: 0 });
   });
 
   it("the netlink worker treats the host as a load balancer's back end only for addresses on an interface that does not advertise them", async () => {
