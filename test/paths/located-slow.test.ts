@@ -64,7 +64,7 @@ async function checkCell(cell: Cell): Promise<void> {
 for (const cell of CELLS)
   test(
     `S26: ${cell.title} is named within 30 s, and no node blames another part`,
-    { timeout: 300_000, ...(cell.state === 'lossy' && { tags: 'release' }) },
+    { ...(cell.state === 'lossy' && { tags: 'release' }) },
     () => checkCell(cell),
   );
 
@@ -81,7 +81,7 @@ test.each([
   expect(problems.length > 1).toBe(places > 1);
 });
 
-test('a router that limits pings raises no alarm', { timeout: 120_000 }, async () => {
+test('a router that limits pings raises no alarm', async () => {
   const lab = await startMonitor();
   await lab.injectFault(parseFault('limit-pings router 10'));
   await lab.runUntil(NAMED_WITHIN_MS);
@@ -90,37 +90,33 @@ test('a router that limits pings raises no alarm', { timeout: 120_000 }, async (
   for (const host of HOSTS) expect(await faultsOn(lab, host)).toEqual([]);
 });
 
-test(
-  'the event log and the history of every node keep a cut trunk after its repair',
-  { timeout: 120_000 },
-  async () => {
-    const lab = await startMonitor();
-    const samplers = new Map(HOSTS.map((host) => [host, new PathSampler()]));
-    const lossy = new Set<string>();
-    const sampleFor = async (ms: number): Promise<void> => {
-      for (const end = lab.now() + ms; lab.now() < end;) {
-        await lab.runUntil(lab.now() + SAMPLE_EACH_MS);
-        for (const [host, sampler] of samplers)
-          for (const { from, to, point } of sampler.sample((await lab.status(host))!, lab.now()))
-            if (point.lossRatio > 0) lossy.add(`${host}: ${from} ${to}`);
-      }
-    };
-    await sampleFor(SAMPLE_EACH_MS);
-    const trunk = parseFault('trunk middle-right');
-    await lab.injectFault(trunk);
-    await sampleFor(40_000);
-    await lab.clearFault(trunk);
-    await sampleFor(15_000);
+test('the event log and the history of every node keep a cut trunk after its repair', async () => {
+  const lab = await startMonitor();
+  const samplers = new Map(HOSTS.map((host) => [host, new PathSampler()]));
+  const lossy = new Set<string>();
+  const sampleFor = async (ms: number): Promise<void> => {
+    for (const end = lab.now() + ms; lab.now() < end;) {
+      await lab.runUntil(lab.now() + SAMPLE_EACH_MS);
+      for (const [host, sampler] of samplers)
+        for (const { from, to, point } of sampler.sample((await lab.status(host))!, lab.now()))
+          if (point.lossRatio > 0) lossy.add(`${host}: ${from} ${to}`);
+    }
+  };
+  await sampleFor(SAMPLE_EACH_MS);
+  const trunk = parseFault('trunk middle-right');
+  await lab.injectFault(trunk);
+  await sampleFor(40_000);
+  await lab.clearFault(trunk);
+  await sampleFor(15_000);
 
-    const isRight = (end: string): boolean => HOSTS_BY_SWITCH.right.includes(end.split('/')[0]!);
-    const crossesTrunk = (path: string): boolean => new Set(path.split(' ').slice(1).map(isRight)).size === 2;
-    expect([...lossy].filter((path) => !crossesTrunk(path))).toEqual([]);
-    expect(lossy).toContain('h1: h5/eth0 h1/eth0');
-    const logged = lab.journal().filter(({ event }) => event === 'paths-dead');
-    expect(logged.map(({ node }) => node).sort()).toEqual(HOSTS);
-    for (const entry of logged) expect(eventSentence(entry)).toMatch(/trunk between.*right|right.*trunk/);
-  },
-);
+  const isRight = (end: string): boolean => HOSTS_BY_SWITCH.right.includes(end.split('/')[0]!);
+  const crossesTrunk = (path: string): boolean => new Set(path.split(' ').slice(1).map(isRight)).size === 2;
+  expect([...lossy].filter((path) => !crossesTrunk(path))).toEqual([]);
+  expect(lossy).toContain('h1: h5/eth0 h1/eth0');
+  const logged = lab.journal().filter(({ event }) => event === 'paths-dead');
+  expect(logged.map(({ node }) => node).sort()).toEqual(HOSTS);
+  for (const entry of logged) expect(eventSentence(entry)).toMatch(/trunk between.*right|right.*trunk/);
+});
 
 test('a node that loses power is not logged as a dead part of the network', async () => {
   const lab = await startMonitor();

@@ -45,5 +45,4 @@ always: { twoHolders: 0s }
       expect(failures, `power lost at ${at} ms`).toEqual([]);
     }
   },
-  60_000,
 );

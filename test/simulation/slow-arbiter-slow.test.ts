@@ -102,4 +102,4 @@ it('A11: a coordinator does not resume after the other node has obtained the vot
     ]);
     expect(failures, `${cut} is cut off`).toEqual([]);
   }
-}, 60_000);
+});

@@ -205,7 +205,7 @@ test('the command assigns NODE=FILE arguments and --config-id, and baton check a
     packages: { web: { nodes: ['beta', 'alpha'], hooks: [{ command: ['/tell'], nodes: ['alpha'] }] } },
   });
   expect(baton('check').status).toBe(0);
-}, 60_000);
+});
 
 test('--write keeps a symbolic link, and the mode, owner and group of its target', () => {
   const [link, target, conf] = [join(folder, 'link.yaml'), join(folder, 'target.yaml'), join(folder, 'link.conf')];
@@ -220,7 +220,7 @@ test('--write keeps a symbolic link, and the mode, owner and group of its target
   for (const path of [link, `${link}.before`]) expect(statSync(path)).toMatchObject({ mode, uid, gid });
   expect(readFileSync(target, 'utf8')).toContain('packages:');
   expect(readFileSync(`${link}.before`, 'utf8')).toBe(BASE);
-}, 60_000);
+});
 
 test.each([
   ['', 'flag weight 0', { required: true }, [true, true, false, false]],

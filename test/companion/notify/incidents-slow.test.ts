@@ -129,7 +129,7 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
   ['a node is stopped and started', {}, [['stop alpha', 10, 30]], ['info raised', 'info over'], /served by beta/],
 ])(
   'related events are grouped into one incident in the notifications that a person gets when %s',
-  { tags: 'release', timeout: 120_000 },
+  { tags: 'release' },
   async (_, shape, faults, expected, text) => {
     const { person } = await messagesFor(shape, faults);
     expect(person.map(({ severity, state }) => `${severity} ${state}`)).toEqual(expected);
@@ -139,7 +139,7 @@ test.each<[string, Shape, Step[], string[], RegExp]>([
   },
 );
 
-test('the end of an outage is reported even though its cause remains', { timeout: 120_000 }, async () => {
+test('the end of an outage is reported even though its cause remains', async () => {
   const { person, program } = await messagesFor({}, [
     ['power-off gamma', 10],
     ['power-off beta', 20, 40],
@@ -156,7 +156,7 @@ test('the end of an outage is reported even though its cause remains', { timeout
   expect(program.map(({ event }) => event)).toEqual(expect.arrayContaining(['node-lost', 'no-quorum', 'node-crashed']));
 });
 
-test('an unrelated fault is not hidden by an open incident', { timeout: 120_000 }, async () => {
+test('an unrelated fault is not hidden by an open incident', async () => {
   const { person } = await messagesFor({ hasStandby: true }, [
     ['cut gamma.eth1', 10],
     ['cut beta.eth1', 25],
@@ -172,7 +172,7 @@ const unresolved = (messages: NotificationMessage[]): NotificationMessage[] =>
 test.each([
   ['one after the other', 8],
   ['together', 14],
-])('stopping all nodes %s is an outage', { tags: 'release', timeout: 120_000 }, async (_, at) => {
+])('stopping all nodes %s is an outage', { tags: 'release' }, async (_, at) => {
   const { person, program } = await messagesFor(PAIR, [
     ['stop beta', at, 22],
     ['stop alpha', 14, 22],
@@ -188,7 +188,7 @@ test.each([
 
 test(
   'the outage after the last node stopped is not over while the service stays dead',
-  { tags: 'release', timeout: 120_000 },
+  { tags: 'release' },
   async () => {
     const { program } = await messagesFor({ ...PAIR, web: { checks: CHECKS } }, [
       ['stop beta', 4, 12],
@@ -200,23 +200,19 @@ test(
   },
 );
 
-test(
-  'stopping the last node is no outage if the package is disabled',
-  { tags: 'release', timeout: 120_000 },
-  async () => {
-    const { program } = await messagesFor({ ...PAIR, web: { enabled: false } }, [
-      ['stop beta', 4],
-      ['stop alpha', 8],
-    ]);
-    expect(program.at(-1)).toMatchObject({ event: 'node-stopped', node: 'alpha' });
-    expect(critical(program)).toEqual([]);
-  },
-);
+test('stopping the last node is no outage if the package is disabled', { tags: 'release' }, async () => {
+  const { program } = await messagesFor({ ...PAIR, web: { enabled: false } }, [
+    ['stop beta', 4],
+    ['stop alpha', 8],
+  ]);
+  expect(program.at(-1)).toMatchObject({ event: 'node-stopped', node: 'alpha' });
+  expect(critical(program)).toEqual([]);
+});
 
 test.each([
   ['a warning if the package fails over', ['alpha'], false],
   ['critical if it fails on every node', ['alpha', 'beta'], true],
-])('a failing weighted check is %s', { tags: 'release', timeout: 120_000 }, async (_, nodes, isCritical) => {
+])('a failing weighted check is %s', { tags: 'release' }, async (_, nodes, isCritical) => {
   const web = { nodePriorities: { alpha: 101, beta: 100 }, failback: 'automatic', checks: [{ tcp: 80, weight: 2 }] };
   const { person, program } = await messagesFor(
     { ...PAIR, web },

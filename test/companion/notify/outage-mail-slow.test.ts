@@ -65,7 +65,7 @@ function expectReadable(messages: readonly TimedMessage[]): void {
 const news = (messages: TimedMessage[]): string[] =>
   subjectsOf(messages).filter((it) => !/^INFO An operator (?!stopped)/.test(it));
 
-test.each(OUTAGES)('an outage and its recovery each get one mail if $title', { timeout: 120_000 }, async (outage) => {
+test.each(OUTAGES)('an outage and its recovery each get one mail if $title', async (outage) => {
   const [subjects, recovery] = SUBJECTS[outage.title]!;
   const mailbox = await Mailbox.open(outageScenario(outage.web));
   const during = await mailbox.after([...outage.steps, 'wait 8']);
@@ -148,34 +148,30 @@ test.each<[string, () => ReturnType<typeof pair>, string[], string[]]>([
       ...['CRITICAL web is DOWN: alpha fails the health check of web', upOn('alpha')],
     ],
   ],
-])('the cluster sends the listed mail if %s', { timeout: 120_000 }, async (_, scenario, steps, subjects) => {
+])('the cluster sends the listed mail if %s', async (_, scenario, steps, subjects) => {
   const mailbox = await Mailbox.open(scenario());
   const messages = await mailbox.after(steps);
   expect(subjectsOf(messages)).toEqual(subjects);
   expectReadable(messages);
 });
 
-test(
-  'patching both nodes as the manual describes sends four mails, and nothing above info',
-  { timeout: 120_000 },
-  async () => {
-    const mailbox = await Mailbox.open(pair({ checks: CHECKS }));
-    const patch = (node: string): string[] => [
-      ...[`${node}: node halt ${node}`, 'wait 1', `service-off ${node} web`, 'wait 8'],
-      ...[`stop ${node}`, 'wait 7', `heal stop ${node}`, 'wait 4', `heal service-off ${node} web`, 'wait 3'],
-      ...[`${node}: node run ${node}`, 'wait 1'],
-    ];
-    const messages = await mailbox.after([...patch('beta'), 'quiet', ...patch('alpha'), 'quiet']);
-    const cycle = (node: string): string[] =>
-      ['halt', 'run'].map((verb) => `INFO An operator ran baton node ${verb} ${node}`);
-    expect(subjectsOf(messages)).toEqual([...cycle('beta'), ...cycle('alpha')]);
-    const all = Object.values(mailbox.notifiers.delivered).flat();
-    expect(new Set(all.map(({ severity }) => severity))).toEqual(new Set(['info']));
-    expectReadable(messages);
-  },
-);
+test('patching both nodes as the manual describes sends four mails, and nothing above info', async () => {
+  const mailbox = await Mailbox.open(pair({ checks: CHECKS }));
+  const patch = (node: string): string[] => [
+    ...[`${node}: node halt ${node}`, 'wait 1', `service-off ${node} web`, 'wait 8'],
+    ...[`stop ${node}`, 'wait 7', `heal stop ${node}`, 'wait 4', `heal service-off ${node} web`, 'wait 3'],
+    ...[`${node}: node run ${node}`, 'wait 1'],
+  ];
+  const messages = await mailbox.after([...patch('beta'), 'quiet', ...patch('alpha'), 'quiet']);
+  const cycle = (node: string): string[] =>
+    ['halt', 'run'].map((verb) => `INFO An operator ran baton node ${verb} ${node}`);
+  expect(subjectsOf(messages)).toEqual([...cycle('beta'), ...cycle('alpha')]);
+  const all = Object.values(mailbox.notifiers.delivered).flat();
+  expect(new Set(all.map(({ severity }) => severity))).toEqual(new Set(['info']));
+  expectReadable(messages);
+});
 
-test('a power cut of both nodes is reported as an outage afterwards', { timeout: 120_000 }, async () => {
+test('a power cut of both nodes is reported as an outage afterwards', async () => {
   const mailbox = await Mailbox.open(pair());
   const cuts = NODES.map((node) => `power-off ${node}`);
   const messages = await mailbox.after([...cuts, 'wait 60', ...cuts.map((it) => `heal ${it}`), 'wait 20', 'quiet']);
@@ -212,7 +208,6 @@ function racks(variant: string): ReturnType<typeof scenario> {
 
 test.each(['unnamed switches', 'named switches', 'a private network', 'standby interfaces'])(
   'a cut trunk gets at most one mail and one recovery from each side, with %s',
-  { timeout: 240_000 },
   async (variant) => {
     const mailbox = await Mailbox.open(racks(variant));
     const messages = await mailbox.after(['wait 4', 'trunk a-b', 'wait 70', 'heal trunk a-b', 'wait 20', 'quiet']);

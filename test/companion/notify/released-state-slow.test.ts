@@ -28,7 +28,7 @@ async function classIn<T>(release: Release, path: string): Promise<new (...args:
   return exported.find((it) => String(it).startsWith('class ')) as new (...args: unknown[]) => T;
 }
 
-describe.skipIf(reason)(`the notification state of a release ${reason ?? ''}`, { timeout: 120_000 }, () => {
+describe.skipIf(reason)(`the notification state of a release ${reason ?? ''}`, () => {
   test.each([
     ['0.2.0', 'notify', 'teller.js', 'look'],
     ['0.3.0', 'companion/notify', 'event-reporter.js', 'update'],

@@ -33,7 +33,7 @@ function expectPaired(messages: readonly TimedMessage[], idOf: (message: TimedMe
   expect(ids('over')).toEqual(ids('raised'));
 }
 
-describe.skipIf(reason)(`a change of version ${reason ?? ''}`, { timeout: 240_000 }, () => {
+describe.skipIf(reason)(`a change of version ${reason ?? ''}`, () => {
   test.each([
     ['0.3.0', 'current', NODES],
     ['0.4.0', 'current', NODES],

@@ -109,24 +109,20 @@ describe('heartbeats on a large network', () => {
 });
 
 describe('a network whose connectivity matrix does not fit in one frame', { tags: 'release' }, () => {
-  it(
-    'only the faulty NICs are marked down when the connectivity matrix is split across several frames',
-    { timeout: 120_000 },
-    () => {
-      // With nine nodes and names of the maximum length, the report exceeds 1400 bytes.
-      const fabric = new Fabric({ nodes: nodesOf(9, 4, 63, 15) });
-      fabric.run(6 * DEFAULT_TIMING.pollMs);
-      const { reports } = Object.values(fabric.hosts)[0]!.state.nets['public']!;
-      expect(Object.values(reports).some(({ words }) => words.length > 1)).toBe(true);
-      expect(new Set(Object.values(fabric.verdicts()))).toEqual(new Set(['up']));
-      const [mute, deaf] = [7, 8].map((i) => `${nameOf(i, 63)}/${nameOf(3, 15)}`) as [string, string];
-      fabric.inflict({ kind: 'out', at: mute });
-      fabric.inflict({ kind: 'in', at: deaf });
-      fabric.run(10 * DEFAULT_TIMING.pollMs);
-      const expected = fabric.cards.map(({ key }) => [key, { [mute]: 'down mute', [deaf]: 'down deaf' }[key] ?? 'up']);
-      expect(fabric.verdicts()).toEqual(Object.fromEntries(expected));
-      const healthEvents = Object.values(fabric.hosts).flatMap((host) => host.events('nic-health'));
-      expect(healthEvents.filter(({ to }) => to!.startsWith('down'))).toHaveLength(2);
-    },
-  );
+  it('only the faulty NICs are marked down when the connectivity matrix is split across several frames', () => {
+    // With nine nodes and names of the maximum length, the report exceeds 1400 bytes.
+    const fabric = new Fabric({ nodes: nodesOf(9, 4, 63, 15) });
+    fabric.run(6 * DEFAULT_TIMING.pollMs);
+    const { reports } = Object.values(fabric.hosts)[0]!.state.nets['public']!;
+    expect(Object.values(reports).some(({ words }) => words.length > 1)).toBe(true);
+    expect(new Set(Object.values(fabric.verdicts()))).toEqual(new Set(['up']));
+    const [mute, deaf] = [7, 8].map((i) => `${nameOf(i, 63)}/${nameOf(3, 15)}`) as [string, string];
+    fabric.inflict({ kind: 'out', at: mute });
+    fabric.inflict({ kind: 'in', at: deaf });
+    fabric.run(10 * DEFAULT_TIMING.pollMs);
+    const expected = fabric.cards.map(({ key }) => [key, { [mute]: 'down mute', [deaf]: 'down deaf' }[key] ?? 'up']);
+    expect(fabric.verdicts()).toEqual(Object.fromEntries(expected));
+    const healthEvents = Object.values(fabric.hosts).flatMap((host) => host.events('nic-health'));
+    expect(healthEvents.filter(({ to }) => to!.startsWith('down'))).toHaveLength(2);
+  });
 });

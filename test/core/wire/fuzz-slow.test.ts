@@ -125,7 +125,7 @@ describe.each(Object.entries(CODECS))('fuzzing the %s decoder', (_name, codec) =
     expect(reasons).toEqual(expect.arrayContaining(codec.reasons));
     expect([...codec.reasons, 'taken']).toEqual(expect.arrayContaining(reasons));
     expect(met.get('taken')).toBeGreaterThan(codec.inputs / 100);
-  }, 60_000);
+  });
 });
 
 describe('fuzzing the poll frame decoder', () => {
@@ -193,7 +193,7 @@ describe('fuzzing the poll frame decoder', () => {
     ];
     expect([...met.keys()].sort()).toEqual(expected.sort());
     expect(met.get('poll-seal')).toBeGreaterThan(100_000);
-  }, 60_000);
+  });
 
   test('the poll frame decoder never throws on 100000 mutated but correctly authenticated frames, and every accepted frame can be re-encoded', () => {
     const mutator = new FrameMutator(seed);
@@ -217,7 +217,7 @@ describe('fuzzing the poll frame decoder', () => {
     expect(met.get('poll-seal')).toBeUndefined();
     expect(met.get('poll-malformed')).toBeGreaterThan(1000);
     expect(met.get('taken')).toBeGreaterThan(1000);
-  }, 60_000);
+  });
 
   test('poll frames with a different key or from a different cluster are rejected', () => {
     for (const poll of polls) {

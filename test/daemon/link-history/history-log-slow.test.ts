@@ -116,23 +116,19 @@ describe('the samples', () => {
   });
 });
 
-test(
-  'every resolution has the whole time once, with the worst loss and latency, even after a crash',
-  { timeout: 60_000 },
-  async () => {
-    await sample([...minutes(7), DEAD, { roundTripMs: 80 }, ...minutes(400)]);
-    // The daemon is killed, and loses the two samples of its current minute.
-    history = new LinkHistoryLog(folder);
-    await sample(minutes(31));
-    for (const stepMs of [5000, 2 * MINUTE_MS, HOUR_MS, 2 * HOUR_MS, DAY_MS]) {
-      const total = mergePoints(await pointsOf({ stepMs }), now);
-      // The first sample of each run counts for one second instead of five.
-      expect(total).toMatchObject({ spanMs: now - START - 18_000, peakLossRatio: 1 });
-      expect(total.spreadMs).toEqual([0.21, 0.21, 0.21, 0.21, 80]);
-      expect(total.lossRatio * total.spanMs).toBeCloseTo(5000, -2);
-    }
-  },
-);
+test('every resolution has the whole time once, with the worst loss and latency, even after a crash', async () => {
+  await sample([...minutes(7), DEAD, { roundTripMs: 80 }, ...minutes(400)]);
+  // The daemon is killed, and loses the two samples of its current minute.
+  history = new LinkHistoryLog(folder);
+  await sample(minutes(31));
+  for (const stepMs of [5000, 2 * MINUTE_MS, HOUR_MS, 2 * HOUR_MS, DAY_MS]) {
+    const total = mergePoints(await pointsOf({ stepMs }), now);
+    // The first sample of each run counts for one second instead of five.
+    expect(total).toMatchObject({ spanMs: now - START - 18_000, peakLossRatio: 1 });
+    expect(total.spreadMs).toEqual([0.21, 0.21, 0.21, 0.21, 80]);
+    expect(total.lossRatio * total.spanMs).toBeCloseTo(5000, -2);
+  }
+});
 
 test('the history survives a restart, damaged lines and an unknown format', async () => {
   await sample(minutes(1, DEAD));
@@ -178,24 +174,20 @@ test.each([
   for (const stepMs of [MINUTE_MS, HOUR_MS]) expect(await measuredMs({ stepMs })).toBe(50 * MINUTE_MS - 8000);
 });
 
-test(
-  'a dead minute is still known after 120 days, when only coarse records of it remain',
-  { timeout: 60_000 },
-  async () => {
-    const lines = Array.from({ length: 120 }, (_, i) => {
-      const [at, loss] = [START + i * DAY_MS + HOUR_MS, Number(i === 0)];
-      const point = { at, spanMs: MINUTE_MS, lossRatio: loss, peakLossRatio: loss };
-      return encodeRecord({ at, points: [{ ...PATH, point }] });
-    });
-    await new Tier(join(folder, HISTORY_FOLDER), TIERS[0]!).append(lines);
-    now += 120 * DAY_MS + 1;
-    expect(await losses({ spanMs: 121 * DAY_MS })).toEqual([1, ...lines.slice(1).map(() => 0)]);
-    expect(readdirSync(join(folder, HISTORY_FOLDER)).filter((name) => name.includes('2026-01-01'))).toEqual([]);
-    await expect(history.read({ spanMs: 401 * DAY_MS }, now)).rejects.toThrow('spanMs must be at most');
-  },
-);
+test('a dead minute is still known after 120 days, when only coarse records of it remain', async () => {
+  const lines = Array.from({ length: 120 }, (_, i) => {
+    const [at, loss] = [START + i * DAY_MS + HOUR_MS, Number(i === 0)];
+    const point = { at, spanMs: MINUTE_MS, lossRatio: loss, peakLossRatio: loss };
+    return encodeRecord({ at, points: [{ ...PATH, point }] });
+  });
+  await new Tier(join(folder, HISTORY_FOLDER), TIERS[0]!).append(lines);
+  now += 120 * DAY_MS + 1;
+  expect(await losses({ spanMs: 121 * DAY_MS })).toEqual([1, ...lines.slice(1).map(() => 0)]);
+  expect(readdirSync(join(folder, HISTORY_FOLDER)).filter((name) => name.includes('2026-01-01'))).toEqual([]);
+  await expect(history.read({ spanMs: 401 * DAY_MS }, now)).rejects.toThrow('spanMs must be at most');
+});
 
-test('272 paths keep 90 days in bounded space, and a query lets other work run', { timeout: 60_000 }, async () => {
+test('272 paths keep 90 days in bounded space, and a query lets other work run', async () => {
   await storeFullHistory(folder, 17, now);
   expect(fileSizes().reduce((sum, size) => sum + size)).toBeGreaterThan(6 * TIER_BYTES_MAX);
   let turns = 0;

@@ -43,7 +43,7 @@ async function readAfterStart(query: object): Promise<LinkHistory> {
   return answer;
 }
 
-describe.skipIf(whyReleasesUnavailable() !== null)('the history files of 0.4.0', { timeout: 120_000 }, () => {
+describe.skipIf(whyReleasesUnavailable() !== null)('the history files of 0.4.0', () => {
   test('open whole, including the rotated files and the hours that 0.4.0 did not show', async () => {
     const released = await runRelease(30 * 60);
     expect(readdirSync(folder)).toContain('links.jsonl.1');

@@ -64,11 +64,11 @@ test('the same seed gives a byte-identical trace, and another seed gives a diffe
   const first = await exploreSeed(2);
   expect((await exploreSeed(2)).text).toBe(first.text);
   expect((await exploreSeed(4)).traceHash).not.toBe(first.traceHash);
-}, 300_000);
+});
 
 test(
   'a random fault simulation saved as a scenario file reproduces the same trace, including mid-step process pauses',
-  { tags: 'release', timeout: 300_000 },
+  { tags: 'release' },
   async () => {
     const { story, text } = await exploreSeed(4);
     expect(story.acts.some(({ fault }) => fault?.startsWith('pause'))).toBe(true);
@@ -85,7 +85,7 @@ test(
 
 test(
   'a fault that waited for a step of a relay is saved at its actual time, together with the connections',
-  { tags: 'release', timeout: 300_000 },
+  { tags: 'release' },
   async () => {
     const { story, text } = await exploreSeed(40, 'relayed-moves');
     expect(text).toContain('"cause":"switched"');

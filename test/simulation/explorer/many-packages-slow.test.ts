@@ -16,7 +16,7 @@ test('a few seeds generate many packages, up to 60', () => {
   const counts = seeds.map((seed) => generateCluster(seed).packages.length).filter((count) => count >= 20);
   expect(Math.max(...counts)).toBe(60);
   expect(counts.length).toBeLessThan(seeds.length / 20);
-}, 300_000);
+});
 
 test('a seed with many packages batches results and postpones placement, and violates no invariant', async () => {
   const { step } = Object.getOwnPropertyDescriptors(Node.prototype);
@@ -31,4 +31,4 @@ test('a seed with many packages batches results and postpones placement, and vio
   };
   expect((await exploreSeed(36)).violations).toEqual([]);
   expect(reached).toEqual({ batch: true, pause: true });
-}, 300_000);
+});

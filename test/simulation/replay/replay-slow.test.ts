@@ -75,11 +75,11 @@ describe('recordings of all nodes', () => {
     const told = drill.timeline.filter(({ what }) => what === 'journal').length;
     expect(report.timeline).toHaveLength(told);
     expect(report.timeline.map(({ at }) => at)).toEqual(report.timeline.map(({ at }) => at).sort((a, b) => a - b));
-  }, 120_000);
+  });
 
   it(
     'a drained move replays without a violation, and without a gap between its two owners',
-    { tags: 'release', timeout: 120_000 },
+    { tags: 'release' },
     async () => {
       const to = join(folder, 'drained');
       await runScenario(loadScenario('move-drained'), new SimulatorLab(), { record: to });
@@ -134,29 +134,25 @@ describe('recordings of all nodes', () => {
     expect(report.timeline.length).toBeGreaterThan(3);
   });
 
-  it(
-    'recordings without a common clock are aligned by their heartbeats',
-    { tags: 'release', timeout: 120_000 },
-    async () => {
-      const alone = files.map((path, i) =>
-        altered(path, `alone-${i}.jsonl`, (line) => ({ ...line, commonAt: undefined })),
-      );
-      const [told, report] = [await replayRecordings(files), await replayRecordings(alone)];
-      expect(report.clock.kind).toBe('estimated');
-      expect(report.clock.uncertaintyMs).toBeLessThan(5);
-      expect(report.invariants).not.toContain('S1');
-      expect(report.violation).toBeUndefined();
-      const when = (from: typeof report, node: string): number =>
-        from.timeline.find(({ node: name, entry }) => name === node && entry.event === 'lease')!.at;
-      const apart = (from: typeof report): number => when(from, 'alpha') - when(from, 'beta');
-      expect(Math.abs(apart(report) - apart(told))).toBeLessThan(5);
-    },
-  );
+  it('recordings without a common clock are aligned by their heartbeats', { tags: 'release' }, async () => {
+    const alone = files.map((path, i) =>
+      altered(path, `alone-${i}.jsonl`, (line) => ({ ...line, commonAt: undefined })),
+    );
+    const [told, report] = [await replayRecordings(files), await replayRecordings(alone)];
+    expect(report.clock.kind).toBe('estimated');
+    expect(report.clock.uncertaintyMs).toBeLessThan(5);
+    expect(report.invariants).not.toContain('S1');
+    expect(report.violation).toBeUndefined();
+    const when = (from: typeof report, node: string): number =>
+      from.timeline.find(({ node: name, entry }) => name === node && entry.event === 'lease')!.at;
+    const apart = (from: typeof report): number => when(from, 'alpha') - when(from, 'beta');
+    expect(Math.abs(apart(report) - apart(told))).toBeLessThan(5);
+  });
 });
 
 it.each(['cable-pulled', 'nic-renamed', 'gate-given-up', 'fence-earlier'])(
   'the recordings of %s replay without a violation',
-  { tags: 'release', timeout: 120_000 },
+  { tags: 'release' },
   async (name) => {
     const to = join(folder, name);
     await runScenario(loadScenario(name), new SimulatorLab(), { record: to });

@@ -92,7 +92,7 @@ it(
 
 it(
   'an audit does not claim that a package survives if it was not running before the fault',
-  { tags: 'release', timeout: 120_000 },
+  { tags: 'release' },
   async () => {
     const mail = 'mail: { nodes: [alpha], excludes: [web], resources: [{ address: 10.77.0.110, net: public }] }';
     const at = sampleSituation(TWO_SWITCH_CONFIG, [

@@ -48,7 +48,7 @@ describe('what-if', () => {
 
   it(
     'what-if watches a lossy cable until its traffic has moved, and predicts no move for a saturated one',
-    { tags: 'release', timeout: 120_000 },
+    { tags: 'release' },
     async () => {
       const causesAfter = async (fault: string): Promise<string[]> =>
         (await ask(sampleSituation(), fault)).timeline.flatMap(({ entry }) =>
@@ -62,7 +62,7 @@ describe('what-if', () => {
 
   it(
     'what-if predicts a relayed move for an orderly stop, unless the status reports a fallback',
-    { tags: 'release', timeout: 120_000 },
+    { tags: 'release' },
     async () => {
       const isRelayed = async (noRelays: string[]): Promise<boolean> => {
         const { timeline } = await ask(await liveSituation([], [], noRelays), 'stop alpha');
@@ -77,7 +77,7 @@ describe('what-if', () => {
     const { mostMs } = (await ask(checked, 'service-off alpha web')).packages[0]!.outage;
     expect(mostMs).toBeGreaterThan(600);
     expect(mostMs).toBeLessThan(1000);
-  }, 120_000);
+  });
 
   it(
     'what-if predicts that a failed health check moves a package, unless it also fails on the other node',

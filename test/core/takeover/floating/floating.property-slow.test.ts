@@ -200,7 +200,7 @@ test('N5, G1, S9: a package is never wrongly reported as released, and no addres
     }),
     { numRuns: 150 },
   );
-}, 120_000);
+});
 
 test('after all faults end, every permitted package runs and every other package is removed and reported as released', () => {
   fc.assert(
@@ -221,4 +221,4 @@ test('after all faults end, every permitted package runs and every other package
     }),
     { numRuns: 60 },
   );
-}, 120_000);
+});

@@ -49,7 +49,7 @@ async function costOf(addresses: number): Promise<Map<string, { inputs: number; 
   }
 }
 
-test('the cost of a failover grows at most linearly with the number of addresses', { timeout: 300_000 }, async () => {
+test('the cost of a failover grows at most linearly with the number of addresses', async () => {
   const [few, many] = [await costOf(20), await costOf(200)];
   const grown: Record<string, number> = {};
   for (const [kind, { inputs, looks }] of many) {
