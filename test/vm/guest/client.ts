@@ -170,8 +170,10 @@ const observations: Observations = { release: release(), diagnostics: '' };
 try {
   await buildNetwork();
   await startNodes();
-  const all = Object.values(ADDRESSES).flat();
-  await waitUntil('alpha has the addresses', async () => !(await configuredOn('alpha', all)).includes(false), PATIENCE);
+  // The addresses appear before the daemons have finished building their gates.
+  const isStarted = async (): Promise<boolean> =>
+    (await statusOfAlpha()).packages.every(({ state }) => state === 'running');
+  await waitUntil('the packages run', isStarted, PATIENCE);
   advertiseSwitchPorts();
   await sleep(AFTER_START_MS);
   observations.move = await observe(ADDRESSES.plain, move);
