@@ -59,6 +59,8 @@ describe.skipIf(!HAS_MKDOCS || CHROMIUM_PATH === undefined)('the site (needs mkd
       ['ipv6', 'docs/guide/everyday-changes.html#add-an-ipv6-address'],
       ['site power loss', 'docs/operating/troubleshooting.html#recovering-from-a-site-power-loss'],
     ] as const) {
+      // Each page builds the search index again, and shows this text when it is ready for a query.
+      await page.getByText('Type to start searching').waitFor({ state: 'attached' });
       await page.getByRole('textbox', { name: 'Search' }).pressSequentially(query);
       await page.locator(`.md-search-result a[href$="${target}"]`).click();
       await page.waitForURL(`${pathToFileURL(site).href}/${target}`);
