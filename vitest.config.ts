@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
@@ -61,8 +61,12 @@ function projects(name: string, files: string[], options: Options): TestProjectI
     .map((project) => ({ ...project, extends: true }));
 }
 
-// After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin.
-const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
+// After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin. A user who has inherited root's PATH cannot
+// search all of it, so a missing program would cause EACCES instead of ENOENT.
+const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`
+  .split(':')
+  .filter((directory) => existsSync(`${directory}/.`))
+  .join(':');
 
 export default defineConfig({
   test: {
