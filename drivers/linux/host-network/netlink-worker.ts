@@ -47,8 +47,8 @@ const COALESCE_MS: Ms = 1;
  */
 const CARRIER_LOSS_PAUSE_MS: Ms = 100;
 /**
- * The delay before the scan that confirms address changes. A failover proceeds on the kernel's acknowledgment alone,
- * and an immediate scan would slow it down.
+ * The delay before the scan that confirms address changes. A failover does not wait for that scan, and an immediate
+ * one would slow it down.
  */
 const AFTER_ADDRESSES_MS: Ms = 8;
 /**

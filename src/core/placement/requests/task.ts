@@ -38,18 +38,22 @@ import { findPackage } from '../../base/lookup.js';
 /** How long an answer is kept, so that a resent request gets the same answer. */
 const ANSWER_RETENTION_MS: Ms = 30_000;
 const TASKS_MAX = 256;
+const TIMEOUT_MIN_MS: Ms = 9000;
+/** A node may take two node timeouts to start a package, and a request allows as much again for the stop. */
+const REQUEST_TIMEOUTS = 4;
 
 /** Returns how long a request may take. The node that forwarded it gives up slightly later. */
 export function taskTimeoutMs(
   { env }: PlacementStageContext,
   { request, waitMs = 0 }: Pick<OperatorRequestTask, 'request' | 'waitMs'>,
 ): Ms {
-  const { packages } = env.cluster;
+  const { packages, timing } = env.cluster;
+  const baseMs = Math.max(TIMEOUT_MIN_MS, REQUEST_TIMEOUTS * timing.nodeTimeoutMs);
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
   const affected = named ? dependencyGroup(packages, named) : packages;
   return affected.reduce(
     (sum, pkg) => sum + maxMoveDelayFromProgramsMs(pkg),
-    9000 + waitMs + maxMoveDelayFromDrainsMs(affected),
+    baseMs + waitMs + maxMoveDelayFromDrainsMs(affected),
   );
 }
 
