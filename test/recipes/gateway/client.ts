@@ -4,6 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
 import type { Namespace } from '../../drivers/linux/inside.js';
+import { GuestServer } from './servers.js';
 import { FAULT_NAMES, FAULTS, INTERNET, type FaultName, type GatewaySite } from './site.js';
 
 /** The list ends with a reboot of the active server, so one more makes a rolling reboot. */
@@ -41,7 +42,8 @@ export class GatewayClient {
       const { text } = await standby.host.try('conntrackd -e');
       return text.match(/ESTABLISHED.*dport=80 /g)?.length === INTERNET.length;
     });
-    await FAULTS[fault].inject(active);
+    // In a guest, the command would compete with batond for one emulated processor, and might find it unresponsive.
+    await FAULTS[fault].inject(fault === 'move' && active instanceof GuestServer ? standby : active);
     await site.until(`${standby.host.name} takes over after ${fault}`, () => site.active === standby);
     await this.assertOnline();
     await FAULTS[fault].repair(active);
