@@ -7,7 +7,14 @@ import { buildSync } from 'esbuild';
 import { packageRoot } from '../src/config/version.js';
 import { createTempDirectory, removeDirectory } from './kit/directory.js';
 
-const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20', '0.3.0': 'c4aa677', '0.4.0': 'd694ee1', '0.5.0': '6e75b0e' };
+const COMMITS = {
+  '0.1.0': '585105b',
+  '0.2.0': '9cb1a20',
+  '0.3.0': 'c4aa677',
+  '0.4.0': 'd694ee1',
+  '0.5.0': '6e75b0e',
+  '0.6.0': 'f65ec97',
+};
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
