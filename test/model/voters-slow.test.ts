@@ -7,9 +7,13 @@ import { describe, expect, test } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';
 
 const TWO_WRITERS = /assertion violated .*serves/;
+const SHARED_TERM = /assertion violated .*(leads|voters)/;
+const TWO_FORCES = ['TWO_FORCES', 'CHANGES=1'];
 const CLUSTERS = [
   { cluster: 'three nodes', options: [], tags: ['release'] },
   { cluster: 'two nodes and an arbiter', options: ['ARBITER'], tags: [] },
+  { cluster: 'three nodes and two forces', options: [...TWO_FORCES, 'ELECTIONS=3'], tags: ['release'] },
+  { cluster: 'two nodes, an arbiter and two forces', options: [...TWO_FORCES, 'ELECTIONS=3', 'ARBITER'], tags: [] },
 ];
 const hasSpin = spawnSync('spin', ['-V']).status === 0;
 
@@ -39,6 +43,13 @@ describe.skipIf(!hasSpin)(`the Spin model of the voters ${hasSpin ? '' : '(needs
     { change: 'if an operator forces a minority', option: 'FORCED_MINORITY' },
   ])('finds two writers $change', async ({ option }) => {
     expect(await verify(['ARBITER', 'ONLY_SAFETY', option], '-O0')).toMatch(TWO_WRITERS);
+  });
+
+  test.each([
+    { change: 'if every force adds the same number', options: ['FORCES_SHARE_TERM'] },
+    { change: 'if a second quorum elects in the range of one force', options: ['ELECTS_IN_FORCED_RANGE', 'FORCES=1'] },
+  ])('finds two histories in one term $change', async ({ options }) => {
+    expect(await verify([...TWO_FORCES, ...options], '-O0')).toMatch(SHARED_TERM);
   });
 
   test(

@@ -9,6 +9,10 @@
  * ARBITER makes the third voter an arbiter. Each of the options NO_BOOT_RULE, NO_JOINT_CONSENSUS, VOTES_WHILE_UNLEASED,
  * NO_ROLLBACK_RULE and FORCED_MINORITY must cause a violation. ONLY_SAFETY omits the second property, which
  * may otherwise fail first.
+ *
+ * TWO_FORCES lets an operator force any set twice, and divides an election into steps. A second quorum may then serve
+ * beside the forced nodes, so the third and fourth properties replace the first two. Each of the options
+ * FORCES_SHARE_TERM and ELECTS_IN_FORCED_RANGE must then cause a violation.
  */
 #define VOTERS 3
 #ifdef ARBITER
@@ -22,7 +26,29 @@
 #ifndef CHANGES
 #define CHANGES 3 /* The number of changes to the voters or the placement in a run. */
 #endif
-#define FORCED_TERM 8
+#ifndef FORCES
+#ifdef TWO_FORCES
+#define FORCES 2
+#else
+#define FORCES 1
+#endif
+#endif
+
+/* Rule P5. A range has room for fewer than RANGE / 2 elections. */
+#define RANGE 8
+#define ownRange(n, known, ticks) ((((known) / (RANGE * VOTERS) + (ticks)) * VOTERS + (n)) * RANGE)
+#ifdef FORCES_SHARE_TERM
+#define forcedTerm(n, known, ticks) ((known) + RANGE)
+#else
+#define forcedTerm(n, known, ticks) ownRange(n, known, ticks)
+#endif
+
+/* Rule E12. The wait for a forced peer is omitted, because safety must not depend on it. */
+#ifdef ELECTS_IN_FORCED_RANGE
+#define nextTerm(n) (term[n] + 1)
+#else
+#define nextTerm(n) (term[n] - stateTerm[n] >= RANGE / 2 -> ownRange(n, term[n], 1) : term[n] + 1)
+#endif
 
 /* A set of voters is a bit mask. */
 #define ALL 7
@@ -39,6 +65,7 @@ byte voters[VOTERS] = ALL, oldVoters[VOTERS], owner[VOTERS];
 /* The daemon of each node. */
 bool leads[VOTERS] = { 1, 0, 0 };
 bool committed[VOTERS] = { 1, 0, 0 };
+byte votes[VOTERS]; /* The voters that have voted for a candidate. */
 
 /* The kernel and the run directory of each node, which outlive the daemon but not a loss of power. */
 bool serves[VOTERS], unleased[VOTERS], hasBooted[VOTERS];
@@ -47,8 +74,8 @@ bool serves[VOTERS], unleased[VOTERS], hasBooted[VOTERS];
 byte offer, offerTerm;
 
 /* The history of the run. `isLent` holds from a loan until the votes are back. */
-byte elections, changes;
-bool forced, isLent;
+byte elections, changes, forces;
+bool isLent;
 
 #define version(v) (stateTerm[v] * 32 + revision[v])
 #define isMajority(of, set) (2 * size((of) & (set)) > size(of))
@@ -81,7 +108,7 @@ bool forced, isLent;
 #define mayChangeVoters(n) (mayChange(n) && oldVoters[n] == 0 && changes < CHANGES)
 
 inline follow(v, newTerm) {
-  term[v] = newTerm; leads[v] = false; committed[v] = false
+  term[v] = newTerm; leads[v] = false; committed[v] = false; votes[v] = 0
 }
 
 inline propose() {
@@ -98,10 +125,50 @@ inline elect(set) {
   d_step {
     elections < ELECTIONS && !leads[n] && mayCampaign(n) && isQuorum(n, set) && every(set, wouldVote, n) ->
     printf("%d is elected by the set %d\n", n, set);
-    elections++; follow(n, term[n] + 1);
+    elections++; term[n] = nextTerm(n); follow(n, term[n]);
     if :: has(set, a) -> follow(a, term[n]) :: else fi;
     if :: has(set, b) -> follow(b, term[n]) :: else fi;
     leads[n] = true; propose()
+  }
+}
+
+/* The same election in steps, between which anything else may happen. */
+inline campaign() {
+  d_step {
+    elections < ELECTIONS && !leads[n] && mayCampaign(n) ->
+    elections++; term[n] = nextTerm(n); follow(n, term[n]); votes[n] = only(n);
+    printf("%d campaigns in term %d\n", n, term[n])
+  }
+}
+
+inline collectVote(v) {
+  d_step {
+    votes[n] != 0 && term[v] < term[n] && wouldVote(v, n) ->
+    printf("%d votes for %d\n", v, n);
+    follow(v, term[n]); votes[n] = votes[n] | only(v)
+  }
+}
+
+/* Rule E7, and the third property: a term has one coordinator. */
+inline win() {
+  d_step {
+    votes[n] != 0 && isQuorum(n, votes[n]) ->
+    printf("%d is elected\n", n);
+    votes[n] = 0; leads[n] = true; propose();
+    assert(!(leads[a] && answers(a, n)) && !(leads[b] && answers(b, n)))
+  }
+}
+
+/* Rule E1. A refusal carries the term, but not the cluster state. */
+inline hearTerm(v) {
+  d_step { term[v] > term[n] -> printf("%d hears the term of %d\n", n, v); follow(n, term[v]) }
+}
+
+/* The fourth property: a voter that follows a coordinator keeps no record of another history. */
+inline checkHistory(v) {
+  d_step {
+    leads[n] && answers(v, n) && version(v) >= version(n) ->
+    assert(hasStored(v, n) && voters[v] == voters[n] && owner[v] == owner[n])
   }
 }
 
@@ -227,33 +294,56 @@ inline rollBack() {
   }
 }
 
-/* Rule P3. The operator tells the truth, so every node outside the set is off, and boots before its next step. */
-inline force(set) {
+/*
+ * Rule P3. The operator tells the truth, so every node outside the set is off, and boots before its next step. The
+ * node's clock may be wrong, so `ticks` need not follow the order of the forces.
+ */
+inline force(set, ticks) {
   d_step {
-    !forced && every(set, isHeard, n) && !isQuorum(n, set) ->
+    forces < FORCES && every(set, isHeard, n) && (!isQuorum(n, set) || !mayCampaign(n)) ->
     printf("the operator forces the set %d on %d\n", set, n);
-    forced = true; follow(n, FORCED_TERM);
-    stateTerm[n] = FORCED_TERM; voters[n] = set; oldVoters[n] = 0; hasBooted[n] = false;
-    if :: has(set, a) -> follow(a, FORCED_TERM); copyStateTo(a) :: else -> reboot(a) fi;
-    if :: has(set, b) -> follow(b, FORCED_TERM); copyStateTo(b) :: else -> reboot(b) fi
+    if :: has(set, a) && term[a] > term[n] -> term[n] = term[a] :: else fi;
+    if :: has(set, b) && term[b] > term[n] -> term[n] = term[b] :: else fi;
+    forces++; term[n] = forcedTerm(n, term[n], ticks); follow(n, term[n]);
+    stateTerm[n] = term[n]; revision[n] = 0; voters[n] = set; oldVoters[n] = 0; hasBooted[n] = false;
+    if :: has(set, a) -> follow(a, term[n]); copyStateTo(a) :: else -> reboot(a) fi;
+    if :: has(set, b) -> follow(b, term[n]); copyStateTo(b) :: else -> reboot(b) fi
   }
 }
 
 /* The second property: unless votes are lent, any two voters are a quorum by the newer of their states. */
 inline checkMajority(v) {
-  d_step { !forced && !isLent && version(v) <= version(n) && !isQuorum(n, only(n) | only(v)) -> assert(false) }
+  d_step { forces == 0 && !isLent && version(v) <= version(n) && !isQuorum(n, only(n) | only(v)) -> assert(false) }
 }
 
 active [NODES] proctype node() {
   byte n = _pid, a = (_pid + 1) % VOTERS, b = (_pid + 2) % VOTERS;
 end:
   do
-  :: elect(only(n))
-  :: elect(only(n) | only(a))
-  :: elect(only(n) | only(b))
   :: append(a)
   :: append(b)
   :: commit()
+  :: restoreVoters()
+  :: finishVoterChange()
+  :: force(only(n) | only(a), 1)
+  :: force(only(n) | only(b), 1)
+#if defined(FORCED_MINORITY) || defined(TWO_FORCES)
+  :: force(only(n), 1)
+#endif
+#ifdef TWO_FORCES
+  :: force(only(n), 2)
+  :: campaign()
+  :: collectVote(a)
+  :: collectVote(b)
+  :: win()
+  :: hearTerm(a)
+  :: hearTerm(b)
+  :: checkHistory(a)
+  :: checkHistory(b)
+#else
+  :: elect(only(n))
+  :: elect(only(n) | only(a))
+  :: elect(only(n) | only(b))
   :: grant(n)
   :: grant(a)
   :: grant(b)
@@ -264,23 +354,17 @@ end:
   :: offerRole(b)
   :: takeRole()
   :: borrowVotes()
-  :: restoreVoters()
-  :: finishVoterChange()
   :: serveUnleased()
   :: d_step { unleased[n] -> printf("%d returns to leases\n", n); unleased[n] = false }
   :: d_step { serves[n] && !unleased[n] -> printf("the lease of %d ends\n", n); serves[n] = false }
-  :: d_step { printf("batond on %d restarts\n", n); restartDaemon(n) }
   :: d_step { printf("%d boots\n", n); reboot(n) }
   :: rollBack()
-  :: force(only(n) | only(a))
-  :: force(only(n) | only(b))
-#ifdef FORCED_MINORITY
-  :: force(only(n))
-#endif
 #ifndef ONLY_SAFETY
   :: checkMajority(a)
   :: checkMajority(b)
 #endif
+#endif
+  :: d_step { printf("batond on %d restarts\n", n); restartDaemon(n) }
 #ifdef ARBITER
   /* Rule A1 */
   :: d_step {
