@@ -447,7 +447,8 @@ export type Input =
    * messages. If the file cannot be read, `trouble` gives the reason and `keys` is empty.
    */
   | { kind: 'keys-read'; keys: string[]; trouble?: string }
-  | { kind: 'operator-asked'; id: number; request: OperatorRequest }
+  /** `unixMs` is the host's wall clock time, which orders forced starts (rule P5). Older recordings lack it. */
+  | { kind: 'operator-asked'; id: number; request: OperatorRequest; unixMs?: number }
   /** The result of `read-file`. `reading` is null if the text is not on this node or the transferred payload is damaged. */
   | { kind: 'file-read'; id: ConfigTextId; reading: ConfigReadResult | null }
   /** The file on disk is no longer the draft that the daemon found at startup. */

@@ -5,7 +5,7 @@ import type { Mutant, SourceEdit } from './mutant.js';
 
 /** The explorer leaves out what provokes the known faults of the last release. No invariant is relaxed. */
 const KNOWN_FAULTS: readonly SourceEdit[] = [
-  // A forced node starts an exclusive package beside a peer that holds it.
+  // Two histories share a term after a force.
   { file: 'src/simulation/explorer/aim/procedures.ts', find: 'draw: secondPowerCut,', replace: 'draw: forcedQuorum,' },
   // A tie-breaker on a node becomes a voter.
   { file: 'src/simulation/explorer/aim/site.ts', find: 'OnNode: !hasArbiter', replace: 'OnNode: false' },

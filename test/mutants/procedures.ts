@@ -91,6 +91,53 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     seed: 1,
   },
   {
+    name: 'forces-share-term',
+    plants: 'every node that is forced adds the same number to its term',
+    edits: [{ file: 'src/core/membership/elections/formation.ts', find: 'unixMs === undefined', replace: 'true' }],
+    caughtBy: ['L15'],
+    aim: 'second-power-cut',
+    seed: 8,
+  },
+  {
+    name: 'elects-in-forced-range',
+    plants: 'a second quorum that has heard the term of a force holds its next election in the range of that force',
+    edits: [
+      {
+        file: 'src/core/membership/elections/histories.ts',
+        find: 'isInForeignTerm(context, document) ? nextOwnRange(context) : ',
+        replace: '',
+      },
+    ],
+    caughtBy: ['L15'],
+    aim: 'second-power-cut',
+    seed: 1,
+  },
+  {
+    name: 'record-outlives-history',
+    plants: 'a node keeps its cluster state if that of a later force has a lower revision number',
+    edits: [
+      {
+        file: 'src/core/membership/replication/durable.ts',
+        find: '<= 0) return false;',
+        replace:
+          '<= 0 || (document.version.revision || Infinity) < state.record.document?.version.revision) return false;',
+      },
+    ],
+    caughtBy: ['L15'],
+    aim: 'second-power-cut',
+    seed: 1,
+  },
+  {
+    name: 'older-placement-ignored',
+    plants: 'a node reports no double run if the winning history has an older placement than its own',
+    edits: [
+      { file: 'src/core/takeover/program/stop-verification.ts', find: 'order === 0 ||', replace: 'order >= 0 ||' },
+    ],
+    caughtBy: ['L14'],
+    aim: 'second-power-cut',
+    seed: 1,
+  },
+  {
     name: 'tie-breaker-on-node-votes',
     plants: 'a tie-breaker that runs on one of three or more nodes becomes a voter',
     edits: [

@@ -45,6 +45,9 @@ import { ENGLISH } from '../../../src/render/wording/english.js';
 /** The time from exec to the first input, during which Node.js starts and the configuration file is read. */
 const START_MS: Ms = 300;
 const KEY_POLL_MS: Ms = 1000;
+/** The wall clock time at which every simulation starts, which is 2026-01-01. */
+const START_UNIX_MS = 1_767_225_600_000;
+
 /**
  * The time that a process needs to read a configuration file and check the host. The next constant is the time to adapt
  * the sockets, the netlink worker and the nftables rules to that file.
@@ -380,7 +383,7 @@ export class Daemon {
   ask(request: OperatorRequest, answered: (answer: OperatorAnswer) => void): void {
     const id = ++this.#asked;
     this.#run?.answers.set(id, answered);
-    this.#handleInput({ kind: 'operator-asked', id, request });
+    this.#handleInput({ kind: 'operator-asked', id, request, unixMs: START_UNIX_MS + this.host.sim.clock.now });
   }
 
   /** Delivers an input from the client programs on this host that have asked to be warned before a package moves. */

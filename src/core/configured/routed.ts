@@ -1,5 +1,6 @@
 /** Answers questions about routed networks, whose nodes share no layer 2 segment. */
 import type { Cluster, Package, PingTarget } from '../../config/cluster.js';
+import { TERMS_PER_SECOND } from './term-ranges.js';
 
 export function isRoutedNet({ nets }: Pick<Cluster, 'nets'>, name: string): boolean {
   return nets.some((net) => net.routed === true && net.name === name);
@@ -27,18 +28,22 @@ export function pingTargetsOf(cluster: Pick<Cluster, 'nets' | 'nodes'>, node: st
 
 /** The metric of the first epoch. It is below 2^31, which every router accepts as a BGP multi-exit discriminator (MED). */
 const FIRST_METRIC = 2_000_000_000;
-/**
- * The weight of an election term. Revisions keep counting across terms, except in a forced start, which resets them and
- * adds 1,000 terms. The metric therefore still falls if the cluster has written fewer than four million revisions.
- */
+/** The weight of an election term, up to `LAST_WEIGHTED_TERM`. */
 const REVISIONS_PER_TERM = 4096;
+/**
+ * Above this term, only its second counts (rule P5). That is enough, because revisions keep counting across terms, and
+ * a forced start adds a second for each revision that it resets.
+ */
+const LAST_WEIGHTED_TERM = 4 * TERMS_PER_SECOND;
 
 /**
  * Returns the metric of a virtual IP that is held under this epoch. A later epoch has a lower metric, so that routers
  * prefer the most recent holder. After reaching 1, the metric starts again at the top.
  */
 export function metricOfEpoch({ term, revision }: { term: number; revision: number }): number {
-  return FIRST_METRIC - ((term * REVISIONS_PER_TERM + revision) % FIRST_METRIC);
+  const weighted = Math.min(term, LAST_WEIGHTED_TERM);
+  const seconds = Math.floor((term - weighted) / TERMS_PER_SECOND);
+  return FIRST_METRIC - ((weighted * REVISIONS_PER_TERM + seconds + revision) % FIRST_METRIC);
 }
 
 /** The protocol number (rtm_protocol) of the host routes that baton adds for the virtual IPs of routed networks. */

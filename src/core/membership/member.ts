@@ -44,6 +44,7 @@ import {
   initialArbiterState,
 } from './arbiter/arbiter.js';
 import { detectBoot, endBootWaitIfLeased } from './elections/boot.js';
+import { clearRivalAlarmIfDue } from './elections/histories.js';
 import { appendClusterState } from './replication/commit.js';
 import { runCoordinator, coordinatorDeadlines, handleAppendReply, handleEarlyAck } from './replication/coordinator.js';
 import { BLANK_VERSION, type ClusterState, type StateVersion } from './replication/cluster-state.js';
@@ -394,6 +395,7 @@ function reconcile(context: MembershipInputContext, input: Input): void {
   updateIsolation(context, health);
   if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
   else {
+    clearRivalAlarmIfDue(context);
     formClusterIfAllPresent(context);
     distributeInitialState(context);
     tallyVotes(context);
@@ -617,12 +619,12 @@ export function forceStartCluster(
   state: MembershipState,
   health: HealthState,
   now: Ms,
-  dryRun: boolean,
+  { dryRun, unixMs }: { dryRun: boolean; unixMs: number | undefined },
   out: Action[],
 ): string | null {
   const context = { env, state, now, out };
   if (state.kind === 'solo') return whyForceStartIsRefused(context) ?? forceLastNode(context, health, dryRun);
-  const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context);
+  const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context, unixMs);
   scheduleNextStep(context, false);
   return refusal;
 }

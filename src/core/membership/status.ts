@@ -4,7 +4,8 @@ import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
 import type { NodeEnvironment } from '../environment.js';
 import { hasTieBreaker } from './arbiter/arbiter.js';
-import { nodesForcedWithoutThisNode, votersAwaitedAfterBoot } from './elections/boot.js';
+import { votersAwaitedAfterBoot } from './elections/boot.js';
+import { nodesForcedWithoutThisNode } from './elections/histories.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,

@@ -126,7 +126,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   const { env, state, now, membership: membershipState } = context;
   if (input.kind === 'operator-asked') {
     const request = asClusterRequest(input.request);
-    if (request !== null) acceptClusterRequest(context, input.id, request);
+    if (request !== null) acceptClusterRequest(context, input.id, request, input.unixMs);
   } else if (input.kind === 'stop-asked') {
     if (input.how === 'stop') beginGracefulNodeStop(context);
   }

@@ -200,7 +200,7 @@ class Engine {
         this.#sendToMain({ say: 'path-table', id: message.id, table: this.#node.pathTable(this.#driver.now()) });
         break;
       case 'operator':
-        this.#handleInput({ kind: 'operator-asked', id: message.id, request: message.request });
+        this.#handleInput({ kind: 'operator-asked', id: message.id, request: message.request, unixMs: Date.now() });
         break;
       case 'keys': {
         const { keys, trouble } = message;

@@ -18,6 +18,7 @@ import { OwnerAnnouncesLastInvariant } from './last-announcement.js';
 import { MonitorsRunInvariant } from './monitors-run.js';
 import { NoFalseFailoverInvariant } from './no-false-move.js';
 import { NoFlappingInvariant } from './no-flapping.js';
+import { OneHistoryInvariant } from './one-history.js';
 import { SingleOwnerInvariant } from './single-owner.js';
 import { MacOnOnePortInvariant } from './one-port.js';
 import { SingleMountInvariant } from './single-mount.js';
@@ -136,6 +137,7 @@ function simulatorOnlyInvariants(
     new ConflictDetectedInvariant(facts, lab),
     new AvailabilityInvariant(facts, lab, voterHistory),
     new ForcedQuorumInvariant(facts, lab, voterHistory),
+    ...(hasVoters ? [new OneHistoryInvariant(facts)] : []),
     new NoFalseDowntimeInvariant(facts, lab, clients),
     new OutageNoticedInvariant(facts, lab, clients),
     new NoNeedlessOutageInvariant(facts, lab, clients),

@@ -6,7 +6,8 @@
  * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
  */
 import type { Input, Ms } from '../../input.js';
-import { ARBITER_VOTER_NAME, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
+import { nodesForcedWithoutThisNode } from './histories.js';
 import { currentLeaseEnd } from '../leases/lease.js';
 import { isQuorum } from '../voters/quorum.js';
 import { isArbiterReached } from '../voters/reachable-voters.js';
@@ -82,16 +83,6 @@ export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions,
   // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.
   const isEnough = 2 * unheard.length < configured.length + (isOnlyVoter ? 0 : 1);
   return isEnough ? [] : unheard;
-}
-
-/** A newer cluster state on the arbiter needs no such test, because this node adopts it (rule A1). */
-export function nodesForcedWithoutThisNode(
-  { state }: MembershipContextWithoutActions,
-  { version }: ClusterState,
-): string[] {
-  return Object.entries(state.peers).flatMap(([name, { standing }]) =>
-    standing !== null && isAfterForce(standing.version, version) ? name : [],
-  );
 }
 
 function isHeard({ env, state }: MembershipContextWithoutActions, name: string): boolean {

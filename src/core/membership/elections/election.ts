@@ -1,8 +1,9 @@
-/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E11). */
+/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E12). */
 import type { VoteRequestMessage, VoteReplyMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
 import { wouldArbiterGrantVote, arbiterVoterKey } from '../arbiter/arbiter.js';
 import { votersAwaitedAfterBoot } from './boot.js';
+import { termOfNextElection, yieldsToForcedPeer } from './histories.js';
 import { maxLeaseExpiryMs } from '../leases/lease-config.js';
 import { becomeCoordinator } from '../replication/coordinator.js';
 import { compareVersions, type ClusterState, type Voter } from '../replication/cluster-state.js';
@@ -36,18 +37,18 @@ export function campaignIfDue(context: MembershipContextWithoutActions, isClone:
   const { env, state, now } = context;
   if (now < state.electAt || state.election.role === 'coordinator') return;
   state.electAt = now + randomBetween(env, 0.6, 1.5) * retryMs(context);
-  const { document, term } = state.record;
+  const { document } = state.record;
   // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
   // is right.
   if (document === null || document.alone === true || !isRecordOnDisk(state) || isClone) return;
   if (isWaitingForPeersAfterBoot(context, document) || votersAwaitedAfterBoot(context, document).length > 0) return;
-  if (mustNotCampaignAfterRollback(context)) return;
+  if (mustNotCampaignAfterRollback(context) || yieldsToForcedPeer(context, document)) return;
   state.tries++;
   const round = ++state.sequence;
   const candidacy = undecidedCandidacy(state);
   const yes = { [selfVoterKey(context)]: true } as const;
   state.election = { role: 'pre-candidate', round, since: now, yes, ...(candidacy && { candidacy }) };
-  requestVotes(context, { pre: true, term: term + 1, round });
+  requestVotes(context, { pre: true, term: termOfNextElection(context, document), round });
 }
 
 function undecidedCandidacy({ election }: MembershipState): CandidateState | undefined {
@@ -195,14 +196,15 @@ export function handleVoteReply(context: MembershipContext, node: string, messag
 export function tallyVotes(context: MembershipContext): void {
   const { env, state, now } = context;
   const { election } = state;
-  const { document, term } = state.record;
+  const { document } = state.record;
   if (document === null) return;
   if (election.role === 'pre-candidate') {
     const arbiter = wouldArbiterGrantVote(context) ? arbiterVoterKey(state) : null;
     if (!isQuorum(document.voters, (voter) => election.yes[voter] === true || voter === arbiter)) return;
-    updateDurableRecord(context, { term: term + 1, votedFor: selfVoter(context) });
+    const term = termOfNextElection(context, document);
+    updateDurableRecord(context, { term, votedFor: selfVoter(context) });
     state.election = { role: 'candidate', since: now, votes: {}, askedArbiter: false };
-    requestVotes(context, { pre: false, term: term + 1, round: ++state.sequence });
+    requestVotes(context, { pre: false, term, round: ++state.sequence });
   } else if (election.role === 'candidate') {
     const own = selfVoterKey(context);
     if (isRecordOnDisk(state)) election.votes[own] = state.answeredAt;

@@ -7,7 +7,6 @@ import { localConfigDigestAndLeaseExpiry } from '../leases/lease-config.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,
-  FORCED_TERMS,
   formatStateVersion,
   type ClusterState,
   type OperatorOverrides,
@@ -29,6 +28,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
+import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
 import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
@@ -157,18 +157,26 @@ export function withQuorum(document: ClusterState): ClusterState {
   return content;
 }
 
+/** Rule P5: returns the term of a forced state that replaces one with this revision number. */
+function forcedTerm(env: NodeEnvironment, knownTerm: number, revision: number, unixMs: number | undefined): number {
+  // A recording without the time must replay as it ran.
+  if (unixMs === undefined) return knownTerm + TERMS_PER_RANGE;
+  // The revision starts again at 0, so the term makes up for it in the metric of routes (`metricOfEpoch`).
+  return firstTermOfNewRange(env.cluster, env.self.name, knownTerm + revision * TERMS_PER_SECOND, unixMs);
+}
+
 /**
  * Rule P3: forces a cluster state whose term is above all known terms and whose voters are the ones present. Returns
  * the reason for a refusal, or null.
  */
-export function forceClusterState(context: MembershipContext): string | null {
+export function forceClusterState(context: MembershipContext, unixMs: number | undefined): string | null {
   const { env, state, now } = context;
   const refusal = whyForceStartIsRefused(context);
   if (refusal !== null) return refusal;
   const { nodeTimeoutMs } = env.cluster.timing;
   const stored = state.record.document;
-  const wasHeldBack =
-    now < state.patientUntil || (stored !== null && votersAwaitedAfterBoot(context, stored).length > 0);
+  const awaitedVoters = stored !== null && votersAwaitedAfterBoot(context, stored).length > 0;
+  const wasHeldBack = now < state.patientUntil || awaitedVoters;
   const hasWaited = !wasHeldBack && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
   state.patientUntil = now;
   endBootWait(context);
@@ -182,7 +190,8 @@ export function forceClusterState(context: MembershipContext): string | null {
   const present = voters.map(voterKey);
   state.electAt = Math.min(state.electAt, now);
   const isPresent = (voter: VoterKey): boolean => present.includes(voter);
-  if (document !== null && document.alone !== true && isQuorum(document.voters, isPresent)) {
+  // The awaited voters may have been forced earlier (rule E11), and this force must outrank that one.
+  if (document !== null && document.alone !== true && !awaitedVoters && isQuorum(document.voters, isPresent)) {
     const names = voters
       .map(({ name }) => name)
       .filter((name) => name !== env.self.name && name !== ARBITER_VOTER_NAME);
@@ -191,8 +200,8 @@ export function forceClusterState(context: MembershipContext): string | null {
       : null;
   }
   const terms = Object.values(state.peers).map(({ standing }) => standing?.term ?? 0);
-  const term = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms) + FORCED_TERMS;
-  const version = { term, revision: 0 };
+  const knownTerm = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms);
+  const version = { term: forcedTerm(env, knownTerm, document?.version.revision ?? 0, unixMs), revision: 0 };
   if (state.election.role !== 'follower') becomeFollower(context);
   adoptClusterState(
     context,

@@ -55,7 +55,7 @@ function findOwnOverlap(
   name: string,
 ): string[] | null {
   const other = env.jobs[name]?.ranBeside;
-  if (other === undefined || compareVersions(other.epoch, noted[name] ?? BLANK_VERSION) <= 0) return null;
+  if (other === undefined || compareVersions(other.epoch, noted[name] ?? BLANK_VERSION) === 0) return null;
   noted[name] = other.epoch;
   return [env.self.name, other.node];
 }

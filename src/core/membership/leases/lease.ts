@@ -118,7 +118,8 @@ function runsUnderSecondQuorum(
   if (exclusivePackages(env.cluster).has(name)) return false;
   return Object.entries(state.peers).some(([node, { health, standing }]) => {
     const job = standing?.jobs[name];
-    if (health !== 'alive' || !job?.epoch || node === placements[name]?.giver?.node) return false;
+    if ((health !== 'alive' && health !== 'suspect') || !job?.epoch || node === placements[name]?.giver?.node)
+      return false;
     return job.state !== 'halted' && job.state !== 'suspended' && isAfterForce(version, job.epoch);
   });
 }

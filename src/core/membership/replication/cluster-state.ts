@@ -3,6 +3,7 @@
  * writes it, and it is always replicated as a whole.
  */
 import type { RevisionOrigin, Revision } from '../../configured/revision.js';
+import { TERMS_PER_RANGE } from '../../configured/term-ranges.js';
 
 /**
  * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a
@@ -238,16 +239,9 @@ export function formatStateVersion({ term, revision }: StateVersion): string {
   return `${term}.${revision}`;
 }
 
-/**
- * How far `baton cluster run --force` advances the election term. Partitioned nodes may meanwhile elect their own
- * coordinators several times, and none of their terms may equal the forced one, or neither side would yield when they
- * meet.
- */
-export const FORCED_TERMS = 1000;
-
-/** Returns whether a forced start lies between the two versions. */
+/** Returns whether a forced start lies between the two versions, because they are in different ranges (rule P5). */
 export function isAfterForce(version: StateVersion, before: StateVersion): boolean {
-  return version.term - before.term >= FORCED_TERMS / 2;
+  return version.term - before.term >= TERMS_PER_RANGE / 2;
 }
 
 /** Returns the newer of two cluster state versions. */

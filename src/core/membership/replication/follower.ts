@@ -12,11 +12,13 @@ import type { NodeEnvironment } from '../../environment.js';
 import { compareVersions, newerVersion, parseClusterState, type ClusterState } from './cluster-state.js';
 import { adoptClusterState, isRecordOnDisk } from './durable.js';
 import { becomeFollower, followHigherTerm, resetElectionTimer } from '../elections/role.js';
+import { endTermIfRecordDiverges, handleRivalCoordinator } from '../elections/histories.js';
 import { isVoter } from '../voters/quorum.js';
 import { enqueueMessage, enqueueWithoutWaitingForDisk } from './outbox.js';
 import {
   countDroppedInput,
   FAR_FUTURE,
+  NEVER,
   packageNames,
   selfVoter,
   clusterStateVersionInRecord,
@@ -35,6 +37,8 @@ export function handleAppend(
 ): void {
   const { state, now } = context;
   const { term, sequence } = message;
+  if (state.coordinatorHeardAt === NEVER && message.document.how === 'whole')
+    endTermIfRecordDiverges(context, parseClusterStateJson(message.document.text));
   if (term < state.record.term) {
     const { storageId } = state.record;
     return enqueueMessage(state, node, {
@@ -48,7 +52,10 @@ export function handleAppend(
     });
   }
   followHigherTerm(context, term);
-  if (state.election.role === 'coordinator') return countDroppedInput(state, 'append-of-own-term');
+  if (state.election.role === 'coordinator') {
+    countDroppedInput(state, 'append-of-own-term');
+    return handleRivalCoordinator(context, state.election, node);
+  }
   if (state.election.role !== 'follower') becomeFollower(context);
   state.heardAt = now;
   state.tries = 0;
@@ -128,6 +135,7 @@ export function handleStateChunk(context: MembershipContext, node: string, piece
   if (document === null || compareVersions(document.version, version) !== 0)
     return countDroppedInput(state, 'document-malformed');
   if (founds) return adoptFoundingState(context, document);
+  if (state.coordinatorHeardAt === NEVER) endTermIfRecordDiverges(context, document);
   followHigherTerm(context, term);
   if (state.election.role !== 'coordinator' && adoptClusterState(context, document))
     state.answerOwed = state.append?.term === term;

@@ -40,7 +40,12 @@ export function asClusterRequest(request: OperatorRequest): ClusterRequest | nul
   return isClusterRequest(request) ? request : null;
 }
 
-export function acceptClusterRequest(context: PlacementStageContext, id: number, request: ClusterRequest): void {
+export function acceptClusterRequest(
+  context: PlacementStageContext,
+  id: number,
+  request: ClusterRequest,
+  unixMs?: number,
+): void {
   const { env, state, now } = context;
   const refused = refusal(context, request);
   if (refused !== null) return reply(context, id, { ok: false, text: refused });
@@ -54,7 +59,14 @@ export function acceptClusterRequest(context: PlacementStageContext, id: number,
         ok: false,
         text: `${ignoredNode}. Fix that first, or stop batond on that node to keep it out of the cluster`,
       });
-    const why = membership.forceStartCluster(env, context.membership, context.health, now, dryRun, context.out);
+    const why = membership.forceStartCluster(
+      env,
+      context.membership,
+      context.health,
+      now,
+      { dryRun, unixMs },
+      context.out,
+    );
     if (why !== null) return reply(context, id, { ok: false, text: why });
     if (dryRun)
       return reply(context, id, {

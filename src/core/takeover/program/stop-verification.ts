@@ -8,7 +8,7 @@
  */
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { BLANK_VERSION, compareVersions } from '../../membership/replication/cluster-state.js';
+import { BLANK_VERSION, compareVersions, isAfterForce } from '../../membership/replication/cluster-state.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import { programsInStartOrder } from '../../placement/programs.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
@@ -90,7 +90,11 @@ export function markProgramsOfMovedAwayPackage(
   const isCutOff = servingPermission.document?.fences?.[env.self.name]?.cut === 'storage';
   const job = env.jobs[name];
   for (const start of programState.runs) {
-    if (!start.exclusive || compareVersions(start.exclusive.epoch, placement.epoch) >= 0) continue;
+    if (!start.exclusive) continue;
+    const order = compareVersions(start.exclusive.epoch, placement.epoch);
+    // The history of a forced start can replace this run's placement with an older one.
+    if (order === 0 || (order > 0 && !isAfterForce(servingPermission.document!.version, start.exclusive.epoch)))
+      continue;
     if (job && !start.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
     start.isStale = start.isDoomed = true;
     const halt = findRunForProgram(programState, start, 'halt');

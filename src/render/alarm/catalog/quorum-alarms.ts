@@ -26,9 +26,10 @@ export const QUORUM_ALARMS = {
     title: 'Split brain',
     news: ['Split brain: both nodes were coordinator', 'The split brain has ended'],
     meaning:
-      'In a cluster with `quorum: none`, both nodes acted as coordinator while they could not reach each other. One of them steps down when they are in contact again.',
+      'In a cluster with `quorum: none`, both nodes acted as coordinator while they could not reach each other. One of them steps down when they are in contact again. With a quorum, two coordinators of the same term met after a forced quorum, and the cluster elects a new one.',
     effect: 'Clients may have reached different nodes, and data that was written during that time may have diverged.',
-    action: 'Check the data of your services on both nodes. To prevent split brain, add an arbiter or a third node.',
+    action:
+      'Check the data of your services on both nodes. To prevent split brain in a pair without a quorum, add an arbiter or a third node.',
     page: 'docs/configuring/quorum.md',
     danger: 'Both nodes may have served the same virtual IPs and run the same programs at the same time.',
     text: () => 'split brain occurred: both nodes acted as coordinator at the same time',

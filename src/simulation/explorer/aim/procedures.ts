@@ -132,18 +132,31 @@ function forcedQuorum(random: Random): GeneratedClusterAndSchedule {
   return site.wait(START_MS).finish();
 }
 
-/** The power fails again after a force. The other voters then boot first, and know nothing of the force. */
+/**
+ * The power fails again after a force. The other voters then boot first and know nothing of it, or one of them is forced
+ * too. The first forced node may lose its switch port around the first contact, or later.
+ */
 function secondPowerCut(random: Random): GeneratedClusterAndSchedule {
   const site = new Site(random.stream('site'), { nodes: pick(random, [2, 3]), isExclusive: true });
   const forced = pick(random, site.nodes);
   for (const name of site.running) site.powerOff(name);
-  site
-    .wait(200)
-    .boot(forced)
-    .wait(START_MS + 1500);
-  site.command('cluster run --force', forced).wait(1000).confirmFenced().wait(1500).powerOff(forced);
-  for (const name of site.off) if (name !== forced) site.boot(name);
+  const bootAndForce = (name: string): Site => {
+    site.wait(200).boot(name).wait(START_MS + 1500); // prettier-ignore
+    return site.command('cluster run --force', name).wait(1000).confirmFenced().wait(1500);
+  };
+  bootAndForce(forced).powerOff(forced);
+  const others = site.off.filter((name) => name !== forced);
+  const variant = random.stream('variant');
+  if (chance(variant, 0.4))
+    bootAndForce(pick(variant, others.filter((name) => name !== ARBITER))); // prettier-ignore
+  else for (const name of others) site.boot(name);
   site.wait(randomDuration(random, [10, 5000])).boot(forced);
+  if (chance(variant, 0.6)) {
+    const forMs = randomDuration(variant, [500, 3000]);
+    site.wait(START_MS + variant.between(-50, chance(variant, 0.7) ? 250 : FAILOVER_MS));
+    site.inject(`drop both ${forced}.eth0`, forMs).wait(forMs);
+  }
+  for (const name of site.off) site.boot(name);
   return site.wait(START_MS + FAILOVER_MS).finish();
 }
 
@@ -201,7 +214,8 @@ export const PROCEDURE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
     draw: tieBreakerOnNode,
   },
   'second-power-cut': {
-    tries: 'the power fails again after a forced quorum, and the forced node boots last on a working network',
+    tries:
+      'the power fails again after a forced quorum, and the forced node returns to a second quorum or a second forced node',
     share: 0.015,
     draw: secondPowerCut,
   },

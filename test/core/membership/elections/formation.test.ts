@@ -23,7 +23,14 @@ function register(change: Partial<ArbiterRecord> = {}): ArbiterRecord {
 
 function force(stand: MembershipBench, dryRun = false): string | null {
   const out: Action[] = [];
-  const refusal = member.forceStartCluster(stand.env, stand.state, stand.health as never, stand.now, dryRun, out);
+  const refusal = member.forceStartCluster(
+    stand.env,
+    stand.state,
+    stand.health as never,
+    stand.now,
+    { dryRun, unixMs: 0 },
+    out,
+  );
   stand.actions.push(...out);
   stand.sync();
   return refusal;
@@ -137,7 +144,7 @@ describe('an arbiter that holds data from an earlier cluster of the same name', 
     const stand = found();
     expect(force(stand)).toBeNull();
     expect(stand.state.record.document).toMatchObject({
-      version: makeVersion(1007, 0),
+      version: makeVersion(96_000, 0),
       placements: left.document.placements,
       voters: { next: [{ name: 'alpha' }, { name: '@arbiter' }] },
     });
@@ -166,9 +173,9 @@ describe('forced start', () => {
     };
     expect(force(stand)).toBeNull();
     expect(stand.state.record).toMatchObject({
-      term: 1006,
+      term: 96_000,
       document: {
-        version: makeVersion(1006, 0),
+        version: makeVersion(96_000, 0),
         voters: { next: [voter('alpha'), voter('beta')] },
         placements: placed.placements,
       },
@@ -205,7 +212,7 @@ describe('forced start', () => {
     expect(force(stand, true)).toBeNull();
     expect(stand.state.record.document).toBeNull();
     expect(force(stand)).toBeNull();
-    expect(stand.state.record.document).toMatchObject({ version: makeVersion(1000, 0) });
+    expect(stand.state.record.document).toMatchObject({ version: makeVersion(32_000, 0) });
     stand.setTime(5001).handleInput({ kind: 'woke' });
     expect(stand.last('beta', 'piece').founds).toBe(true);
   });

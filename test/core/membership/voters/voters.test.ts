@@ -400,7 +400,8 @@ describe('switching from quorum: none to voters', () => {
   test("P3: after running with `quorum: none`, an operator can force the cluster to continue from one node's state", () => {
     const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
     bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
-    expect(member.forceStartCluster(bench.env, bench.state, bench.health as never, bench.now, false, [])).toBeNull();
+    const order = { dryRun: false, unixMs: undefined };
+    expect(member.forceStartCluster(bench.env, bench.state, bench.health as never, bench.now, order, [])).toBeNull();
     const document = member.clusterState(bench.state)!;
     expect(document).toMatchObject({
       version: makeVersion(1004, 0),
