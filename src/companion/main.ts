@@ -6,6 +6,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { returnFreedMemory } from '../../drivers/linux/runtime/freed-memory.js';
 import type { CompanionServiceName } from '../core/reporting/cause.js';
 import { Control } from '../client/control.js';
 import {
@@ -65,6 +66,7 @@ function resetPriority(): void {
 }
 
 resetPriority();
+returnFreedMemory();
 const shutdown = new AbortController();
 process.title = 'baton-companion';
 // Ctrl+C reaches the whole process group. Keep running until batond has exited, so that its shutdown can still be

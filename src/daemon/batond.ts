@@ -15,10 +15,10 @@ import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { returnFreedMemory } from '../../drivers/linux/runtime/freed-memory.js';
 import { raiseProcessPriority } from '../../drivers/linux/runtime/priority.js';
 import { keepCodeInMemory } from '../../drivers/linux/runtime/resident-code.js';
 import { replaceProcess } from '../../drivers/linux/native/spawn.js';
-import { makeMallocReleaseFreedMemory } from '../../drivers/linux/native/syscalls.js';
 import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
@@ -77,7 +77,7 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
  * fail.
  */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
-  makeMallocReleaseFreedMemory();
+  returnFreedMemory();
   raiseProcessPriority();
   // Prepare the startup first, because that starts the process that reads the configuration file, which is the slowest
   // step.

@@ -10,6 +10,10 @@ export function bundlePath(name: string): string {
   return fileURLToPath(new URL(`dist/bundles/${name}.js`, packageRoot()));
 }
 
+/** V8 would let the young generation of a thread that allocates steadily grow to 120 MB, nearly all of it garbage. */
+const YOUNG_GENERATION_MB = 6;
+
 export function startBundledThread(name: string, options: WorkerOptions): Worker {
-  return new Worker(BUNDLE_LOADER_PATH, { ...options, name, argv: [name] });
+  const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB };
+  return new Worker(BUNDLE_LOADER_PATH, { ...options, name, argv: [name], resourceLimits });
 }

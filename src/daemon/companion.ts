@@ -12,6 +12,7 @@ import {
   type CompanionAlarmMessage,
 } from '../companion/protocol.js';
 import { packageRoot } from '../config/version.js';
+import { SMALL_HEAP_FLAGS } from '../host/small-heap.js';
 import type { DaemonAlarms } from './alarms.js';
 
 const PROGRAM = fileURLToPath(new URL('dist/src/companion/main.js', packageRoot()));
@@ -71,7 +72,7 @@ export class CompanionSupervisor {
     const assignment = this.#assignment;
     if (assignment === null) return;
     // NOTIFY_SOCKET is removed so that nothing the companion starts can notify systemd on batond's behalf.
-    const child = fork(PROGRAM, [], { env: { ...process.env, NOTIFY_SOCKET: undefined }, execArgv: [] });
+    const child = fork(PROGRAM, [], { env: { ...process.env, NOTIFY_SOCKET: undefined }, execArgv: SMALL_HEAP_FLAGS });
     this.#child = child;
     const ended = (how: string): void => {
       if (this.#child !== child) return;

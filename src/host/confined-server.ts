@@ -10,6 +10,7 @@ import { createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isSystemdRunning } from '../../drivers/agent/launcher.js';
 import { keeperExecutablePath, runSystemdTool, startKeeperUnit } from '../../drivers/keeper/unit.js';
+import { SMALL_HEAP_FLAGS } from './small-heap.js';
 
 const START_TIMEOUT_MS = 30_000;
 const CAP_SETGID_AND_SETUID = (1n << 6n) | (1n << 7n);
@@ -53,7 +54,7 @@ export async function startConfinedServer(server: ConfinedServer, signal: AbortS
 }
 
 function launcherArguments({ port, script }: ConfinedServer, socketPath: string): string[] {
-  return ['--confined', String(port), socketPath, script, process.execPath, '-'];
+  return ['--confined', String(port), socketPath, script, process.execPath, ...SMALL_HEAP_FLAGS, '-'];
 }
 
 function canSwitchUser(): boolean {

@@ -1,6 +1,6 @@
 /**
  * Measures the CPU and memory cost of the web console for batond and its companion process: without `console`, with no
- * viewers, and with viewers.
+ * viewers, and with viewers. With `--minutes`, it shows instead where the memory settles in a cluster that is in use.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,6 +15,7 @@ import { activeLabs, destroyLab } from './outage.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const WATCHERS = fileURLToPath(new URL('console-watchers.js', import.meta.url));
+const SETTLED_BUDGET_MB = 200;
 
 interface Cost {
   cpuPercent: number;
@@ -87,7 +88,7 @@ async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void
   }
 }
 
-async function watched(lab: NamespacesLab, watchers: number, seconds: number): Promise<Row> {
+async function watched<T>(lab: NamespacesLab, watchers: number, use: () => Promise<T>): Promise<T> {
   const token = (await lab.runCommand('alpha', ['console', '--token'])).stdout.trim();
   const words = [
     'netns',
@@ -102,23 +103,47 @@ async function watched(lab: NamespacesLab, watchers: number, seconds: number): P
   const child = spawn('ip', words, { stdio: 'inherit' });
   const ended = once(child, 'exit');
   try {
-    const row = await measure(lab, `${watchers} watchers`, seconds);
+    const result = await use();
     if (child.exitCode !== null) throw new Error('the watchers did not stay');
-    return row;
+    return result;
   } finally {
     child.kill();
     await ended;
   }
 }
 
+/** Moves a package to or from alpha each minute while one viewer watches, and returns the memory before each move. */
+async function measureGrowth(minutes: number, say: (line: string) => void): ReturnType<Bench['run']> {
+  const togetherMb: number[] = [];
+  await onCluster({ console: {} }, async (lab) => {
+    await sleep(10_000);
+    await watched(lab, 1, async () => {
+      for (let minute = 1; minute <= minutes; minute++) {
+        togetherMb.push((await measure(lab, 'one watcher', 30)).togetherMb);
+        say(`minute ${minute}: ${togetherMb.at(-1)!.toFixed(0)} MB`);
+        const { code, stderr } = await lab.runCommand('alpha', ['package', 'move', 'web', '--to', NODES[minute % 2]!]);
+        if (code !== 0) throw new Error(`the move failed: ${stderr}`);
+      }
+    });
+  });
+  const settledMb = Math.max(...togetherMb.slice(-10));
+  return {
+    figures: { togetherMb },
+    text: [`All processes of one node used at most ${settledMb.toFixed(0)} MB in the last ten minutes.`],
+    missed: settledMb > SETTLED_BUDGET_MB ? [`the processes use more than ${SETTLED_BUDGET_MB} MB`] : [],
+  };
+}
+
 export const webConsoleBench: Bench = {
-  usage: '[--seconds 60] [--watchers 10] [--json]',
+  usage: '[--seconds 60] [--watchers 10] [--minutes N] [--json]',
   async run(words, say) {
     const given = parseBenchOptions(words, {
       seconds: { type: 'string' },
       watchers: { type: 'string' },
+      minutes: { type: 'string' },
       json: { type: 'boolean' },
     });
+    if (given.minutes !== undefined) return measureGrowth(parseCountOption('minutes', given.minutes, 60), say);
     const [seconds, watchers] = [
       parseCountOption('seconds', given.seconds, 60),
       parseCountOption('watchers', given.watchers, 10),
@@ -128,7 +153,7 @@ export const webConsoleBench: Bench = {
     await onCluster({}, async (lab) => keep(await measure(lab, 'no console', seconds)));
     await onCluster({ console: {} }, async (lab) => {
       keep(await measure(lab, 'no watcher', seconds));
-      keep(await watched(lab, watchers, seconds));
+      keep(await watched(lab, watchers, () => measure(lab, `${watchers} watchers`, seconds)));
     });
     const shown = (cost: Cost | null): string =>
       cost === null ? 'none runs' : `${cost.cpuPercent.toFixed(2)} %, ${cost.rssMb.toFixed(0)} MB`;

@@ -130,6 +130,15 @@ static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* Returns the free pages in the middle of each malloc arena, which the thresholds above do not reach. */
+static napi_value trim_arenas(napi_env env, napi_callback_info info) {
+  (void)env, (void)info;
+#ifdef __GLIBC__
+  malloc_trim(0);
+#endif
+  return NULL;
+}
+
 /* Implements `lockOnFault(start, end, unmapsFirst)`, which takes the addresses as BigInts. */
 static napi_value lock_on_fault(napi_env env, napi_callback_info info) {
   ARGUMENTS(3);
@@ -194,6 +203,7 @@ NAPI_MODULE_INIT() {
       ENTRY("watchdogSupport", watchdog_support),
       ENTRY("lockOnFault", lock_on_fault),
       ENTRY("makeMallocReleaseFreedMemory", return_freed_memory),
+      ENTRY("trimMallocArenas", trim_arenas),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
   define_socket(env, exports);

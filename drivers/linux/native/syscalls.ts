@@ -23,6 +23,8 @@ const addon = nativeAddon as {
    * megabyte or two.
    */
   makeMallocReleaseFreedMemory: () => void;
+  /** Returns the free pages of every thread's arena to the kernel. It locks one arena at a time. */
+  trimMallocArenas: () => void;
   /**
    * Locks the pages between two addresses into memory as they are used, without reading any. Throws ENOMEM or EPERM if
    * the range exceeds RLIMIT_MEMLOCK. `unmapsFirst` leaves out the pages that were used before, and discards any changes to them.
@@ -47,7 +49,8 @@ const addon = nativeAddon as {
 };
 
 export const { readBatch, readNames, isAnyDescriptorReady, setWatchdogTimeout } = addon;
-export const { setThreadName, setScheduler, makeMallocReleaseFreedMemory, pauseWhenSpinning, lockOnFault } = addon;
+export const { setThreadName, setScheduler, pauseWhenSpinning } = addon;
+export const { makeMallocReleaseFreedMemory, trimMallocArenas, lockOnFault } = addon;
 
 /** Returns the WDIOF flags and the name of the driver. Throws ENOTTY if the file is not a watchdog. */
 export function watchdogSupport(fd: number): { options: number; identity: string } {
