@@ -13,12 +13,19 @@ import type { GateRelay } from '../src/core/io/relay.js';
  * A safety margin for clock granularity and kernel ticks, between checking the lease and the nftables transaction
  * (`act`) that writes it.
  */
-const SLACK_MS: Ms = 2;
+export const SLACK_MS: Ms = 2;
 /**
  * The shortest timeout that is written to nftables. The slowest kernels (HZ 100) would round a shorter one up to
  * this tick length.
  */
-const REMAINDER_MIN_MS: Ms = 10;
+export const REMAINDER_MIN_MS: Ms = 10;
+
+/**
+ * The gate closes one token lifetime before the lease ends, and that time adds to the outage after a hang. A write
+ * usually takes less than a millisecond, so the token has this lifetime for as long as the writes are quick.
+ */
+export const shortTokenMs = (longestMs: Ms): Ms =>
+  Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
 
 /**
  * The floating addresses that may send traffic, and the end of the lease on this node's own clock. If `leaseEnd` is
@@ -49,6 +56,9 @@ export type GateTransaction =
 
 export type GateTransactionResult = 'done' | 'token-over';
 
+/** The points of a write at which the process may be suspended: after adding the token, the check and the write itself. */
+export type GatePausePoint = 'armed' | 'checked' | 'acted';
+
 export interface GateWriteOptions {
   /**
    * The longest lifetime (`renewLateMax`) of the nftables token that each lease write needs. It limits how long after the lease
@@ -71,9 +81,7 @@ export function* generateGateTransactions(
   order: GateAddressesAndLeaseEnd,
   { tokenMs: longestMs, history, now, newer }: GateWriteOptions,
 ): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
-  // The gate closes one token lifetime before the lease ends, and that time adds to the outage after a hang. A write
-  // usually takes less than a millisecond, so the token is short for as long as the writes are quick.
-  const shortMs = Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
+  const shortMs = shortTokenMs(longestMs);
   while (order.leaseEnd !== null) {
     const tokenMs = history.wasQuick ? shortMs : longestMs;
     const begunAt = now();

@@ -14,6 +14,8 @@ export interface DaemonStatus {
   /** The milliseconds since the daemon started. */
   uptimeMs: number;
   lateness: WakeUpLatency;
+  /** The reason why lease renewals are nftables transactions instead of packets. It is absent if packets work. */
+  renewalProblem?: string;
   shadow: boolean;
   /** The number of inputs that the state machine has handled since startup. */
   inputs: number;

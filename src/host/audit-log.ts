@@ -1,10 +1,8 @@
-/** Warns if auditd logs every renewal of the gate's lease. It only reads the host's audit policy. */
+/** Warns if auditd would log every renewal of the lease that is a transaction. It only reads the host's audit policy. */
 import { lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../../drivers/host-tool.js';
-import type { Cluster } from '../config/cluster.js';
 import { shellWord } from '../config/shell-quote.js';
-import { usesGate } from '../core/takeover/floating/gate-request.js';
 
 export interface AuditLogFinding {
   what: 'audit-log';
@@ -25,8 +23,7 @@ export function excludesRenewals(rule: string): boolean {
   return /exclude .*msgtype=NETFILTER_CFG/.test(rule) && (executable === undefined || isOwnExecutable(executable));
 }
 
-export async function checkAuditLog(cluster: Cluster): Promise<AuditLogFinding[]> {
-  if (!usesGate(cluster)) return [];
+export async function checkAuditLog(): Promise<AuditLogFinding[]> {
   const { stdout: status } = await runTool('auditctl', ['-s']);
   if (!/^enabled [12]/m.test(status) || !/^pid [1-9]/m.test(status)) return [];
   if ((await runTool('auditctl', ['-l'])).stdout.split('\n').some(excludesRenewals)) return [];

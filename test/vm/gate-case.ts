@@ -25,10 +25,11 @@ export const GATE_SELECTIONS = {
     file: 'test/drivers/linux/gate-transit-kernel.test',
     titles: ['', 'in a VRF', 'address of a VRF', 'behind IPVS'],
   },
+  packets: { file: 'test/drivers/linux/gate-packets-kernel.test', titles: [''] },
   reload: { file: 'test/drivers/linux/gate-relay-kernel.test', titles: ['survives firewall reloads'] },
 } satisfies Record<string, Selection>;
 
-async function runTests(fixture: VmFixture, { file, titles }: Selection): Promise<void> {
+export async function runGateTests(fixture: VmFixture, { file, titles }: Selection): Promise<void> {
   const machine = await fixture.boot('guest');
   // The tests look for these features in /proc, which loads no module.
   await machine.runOrThrow('modprobe -a vrf ip_vs br_netfilter');
@@ -42,16 +43,16 @@ export const GATE_CASES: readonly VmCase[] = [
   {
     name: 'gate',
     title: "the gate's own kernel tests on this older kernel",
-    run: (fixture) => runTests(fixture, GATE_SELECTIONS.gate),
+    run: (fixture) => runGateTests(fixture, GATE_SELECTIONS.gate),
   },
   {
     name: 'gate-passing',
     title: 'forwarded traffic passes a closed gate, and the gate works in a VRF and with IPVS',
-    run: (fixture) => runTests(fixture, GATE_SELECTIONS.transit),
+    run: (fixture) => runGateTests(fixture, GATE_SELECTIONS.transit),
   },
   {
     name: 'gate-reload',
     title: 'a drain survives a firewall reload',
-    run: (fixture) => runTests(fixture, GATE_SELECTIONS.reload),
+    run: (fixture) => runGateTests(fixture, GATE_SELECTIONS.reload),
   },
 ];

@@ -88,15 +88,20 @@ const doctorFinds = async (guest: VirtualMachine, what: string): Promise<boolean
   (await guest.run('baton doctor --json')).text.includes(`"${what}"`);
 
 async function testAuditRule(guest: VirtualMachine, fixture: VmFixture): Promise<void> {
+  const idle = Number(await guest.runOrThrow('count-records'));
+  assertThat(idle === 0 && !(await doctorFinds(guest, 'audit-log')), `an idle node writes ${idle} records`);
+  // Without lo, the lease is renewed with transactions.
+  await guest.runOrThrow('ip link set lo down');
   const before = Number(await guest.runOrThrow('count-records'));
   assertThat(before > 0 && (await doctorFinds(guest, 'audit-log')), `doctor does not report ${before} records`);
   await guest.runOrThrow(
     'sed "s|exe=.*|exe=/srv/shared/node|" /srv/shared/examples/audit.rules > /etc/audit/rules.d/baton.rules && augenrules --load',
   );
   const after = Number(await guest.runOrThrow('count-records'));
-  fixture.report(`audit records in 5 s: ${before} without the rule, and ${after} with it`);
+  fixture.report(`audit records in 5 s with lo down: ${before} without the rule, and ${after} with it`);
   assertThat(after === 0 && !(await doctorFinds(guest, 'audit-log')), 'the rule does not settle the problem');
   await guest.runOrThrow('nft add table inet other && sleep 2 && grep -q table=other /var/log/audit/audit.log');
+  await guest.runOrThrow('ip link set lo up');
 }
 
 async function applyPressure(guest: VirtualMachine) {

@@ -42,6 +42,8 @@ export interface GateConfig {
    * a later write (rule G2).
    */
   renewLateMaxMs: Ms;
+  /** The length of an ordinary lease. Without it, every renewal is a transaction. */
+  leaseMs?: Ms;
   /** The addresses that other software is serving on this host. They pass until a write no longer lists them. */
   ungated?: readonly string[];
 }
@@ -60,6 +62,8 @@ export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
 export interface FirewallGateChannel extends ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput> {
   /** Prepares the tables for the daemon's exit, after the actions that were posted before. */
   release?(): void;
+  /** The reason why lease renewals are nftables transactions instead of packets (rule G9), if they are. */
+  readonly renewalProblem?: string | null;
   /** It is absent if there is no table in which clients could be counted. */
   readonly clientRules?: ClientRulePort;
 }

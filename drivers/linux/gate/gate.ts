@@ -1,6 +1,6 @@
 /**
  * The engine's interface to the gate (the nftables rules that enforce the lease). It queues requests and passes them to
- * `GateTableWriter` one at a time. It runs in the engine thread, and only the system calls, which may block, run in the
+ * `GateTableWriter` one at a time, except that a plain renewal of the lease overtakes other work. It runs in the engine thread, and only the system calls, which may block, run in the
  * thread `baton-gate`.
  *
  *   engine ──write-gate──▶ gate ──transactions──▶ nf_tables
@@ -24,7 +24,7 @@ const CHECK_DELAY_MS: Ms = 5;
  * engine's time.
  */
 const CHECK_PAUSE_MAX_MS: Ms = 100;
-/** The kernel's support for relayed moves is tested this long after the tables exist, so as not to delay the startup. */
+/** The kernel's support for relayed moves and for renewal by packets is tested this long after the tables exist, so as not to delay the startup. */
 const PROBE_DELAY_MS: Ms = 50;
 /** A firewall reload may consist of several transactions, each of which can delete the tables again. */
 const RELOAD_ATTEMPTS = 3;
@@ -33,12 +33,14 @@ const RETRY_MAX_MS: Ms = 1000;
 
 /** A queued piece of work, which must never throw. */
 type Task = () => Promise<void> | void;
+type Work = GateAction | GateConfigUpdate | Task;
 
 export class Gate implements FirewallGateChannel {
   readonly #keeper: GateTableWriter;
   readonly #drainer: ConnectionDrainer;
-  readonly #queue: (GateAction | Task)[] = [];
-  #isWorking = false;
+  readonly #queue: Work[] = [];
+  /** The work in progress. */
+  #current: Work | undefined;
   #handleInput: (input: GateInput) => void = () => undefined;
   #log: (text: string) => void = () => undefined;
   #watch: NftablesChangeWatcher | undefined;
@@ -54,6 +56,7 @@ export class Gate implements FirewallGateChannel {
   #retryMs: Ms = RETRY_MS;
   #lastError = '';
   #isProbeScheduled = false;
+  #isInstallScheduled = false;
 
   readonly clientRules: ClientRulePort = {
     logFailure: (error) => this.#logErrorOnce(`cannot count the clients of the virtual IPs: ${errorText(error)}`),
@@ -83,7 +86,13 @@ export class Gate implements FirewallGateChannel {
 
   post(action: GateAction | DrainAction | GateConfigUpdate): void {
     if (action.kind === 'drain-connections') return void this.#drain(action);
-    this.#enqueue(action.kind === 'mind-file' ? () => this.#applyConfig(action) : action);
+    this.#keeper.packets.interrupt();
+    this.#enqueue(action);
+    void this.#overtake();
+  }
+
+  get renewalProblem(): string | null {
+    return this.#keeper.packets.problem;
   }
 
   settle(done: () => void): void {
@@ -97,6 +106,11 @@ export class Gate implements FirewallGateChannel {
         .end()
         .catch((error: unknown) =>
           this.#log(`cannot remove the nftables rules that count clients: ${errorText(error)}`),
+        );
+      await this.#keeper
+        .endPacketRenewal()
+        .catch((error: unknown) =>
+          this.#log(`cannot remove the nftables rules that renew the lease: ${errorText(error)}`),
         );
       if (!this.#keeper.isOwner) return;
       await this.#keeper
@@ -116,9 +130,19 @@ export class Gate implements FirewallGateChannel {
     this.#enqueue(() => this.#writeRealServerAddresses());
   }
 
-  #enqueue(work: GateAction | Task): void {
+  #enqueue(work: Work): void {
     this.#queue.push(work);
-    if (!this.#isWorking) void this.#work();
+    if (this.#current === undefined) void this.#work();
+  }
+
+  /** Makes the next write at once if it needs no transaction, because the task in progress may be waiting for nftables. */
+  async #overtake(): Promise<void> {
+    const action = this.#queue.find((work) => !isTask(work));
+    if (!isTask(this.#current) || isTask(action) || action?.kind !== 'write-gate') return;
+    const begin = monotonicMs();
+    if (!(await this.#keeper.extend(action, action.ungated ?? [])) || !this.#queue.includes(action)) return;
+    this.#queue.splice(this.#queue.indexOf(action), 1);
+    this.#handleInput({ kind: 'gate-written', id: action.id, outcome: { ok: true }, tookMs: monotonicMs() - begin });
   }
 
   #inTurn<T>(work: () => Promise<T> | T): Promise<T> {
@@ -133,12 +157,24 @@ export class Gate implements FirewallGateChannel {
   }
 
   async #work(): Promise<void> {
-    this.#isWorking = true;
-    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
-      await (typeof next === 'function' ? next() : this.#write(next));
+    while ((this.#current = this.#queue.shift()) !== undefined) {
+      const work = this.#current;
+      void this.#overtake();
+      await (isTask(work) ? work() : work.kind === 'mind-file' ? this.#applyConfig(work) : this.#write(work));
       this.#checkIfOthersWrote();
+      this.#installPacketRulesIfNeeded();
     }
-    this.#isWorking = false;
+  }
+
+  #installPacketRulesIfNeeded(): void {
+    const { packets } = this.#keeper;
+    if (this.#isInstallScheduled || !this.#keeper.tablesExist || packets.installAt === Infinity) return;
+    this.#isInstallScheduled = true;
+    const install = async (): Promise<void> => {
+      if (this.#keeper.tablesExist) await packets.install();
+      this.#isInstallScheduled = false;
+    };
+    setTimeout(() => this.#enqueue(install), Math.max(PROBE_DELAY_MS, packets.installAt - monotonicMs()));
   }
 
   async #writeRealServerAddresses(): Promise<void> {
@@ -170,7 +206,7 @@ export class Gate implements FirewallGateChannel {
   /** Returns the newest of the consecutive queued `write-gate` actions, and drops the older ones. */
   #newestFrom(action: GateAction): GateAction {
     let newest = action;
-    for (let next = this.#queue[0]; typeof next === 'object'; next = this.#queue[0]) {
+    for (let next = this.#queue[0]; !isTask(next) && next?.kind === 'write-gate'; next = this.#queue[0]) {
       newest = next;
       this.#queue.shift();
     }
@@ -258,7 +294,7 @@ export class Gate implements FirewallGateChannel {
       this.#counted += transactions;
       // Look for other programs' transactions only while idle, because the notification of baton's own transaction may
       // arrive before `GateTableWriter` has counted it.
-      if (!this.#isWorking) this.#checkIfOthersWrote();
+      if (this.#current === undefined) this.#checkIfOthersWrote();
     });
     // The tables are checked once now, because a change between the last check and the subscription would have been
     // missed.
@@ -297,4 +333,5 @@ export class Gate implements FirewallGateChannel {
   }
 }
 
+const isTask = (work: Work | undefined): work is Task => typeof work === 'function';
 const errorText = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,20 +1,23 @@
 /**
  * Creates, adopts, writes and restores the nftables tables that enforce the lease. A write adds an expiring token,
  * checks the lease, commits only if the token still exists, and checks again (rules G2 to G5). Each call must finish
- * before the next one starts.
+ * before the next one starts, except for `extend`.
  */
+import { isDeepEqual } from '../../../src/core/base/equality.js';
 import type { GateOutcome, Ms } from '../../../src/core/input.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { isLinkLocal, withZone } from '../../../src/core/wire/ip.js';
+import { packetTimeouts } from '../../gate-extension.js';
 import {
   generateGateTransactions,
+  type GatePausePoint,
   type GateTransactionResult,
   type GateAddressesAndLeaseEnd,
   type GateTransaction,
 } from '../../gate-write.js';
 import { ClientRuleWriter } from '../clients/rule-writer.js';
 import type { GateConfig } from './gate-port.js';
-import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
+import { encodeNftBatch, NftTransactionError, type NftBatch } from '../netlink/batch.js';
 import { NetlinkError } from '../netlink/message.js';
 import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type NftMessage } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
@@ -30,10 +33,12 @@ import {
   type GateInspection,
 } from './inspection.js';
 import { recreateGateTables } from './ownership.js';
+import { PacketRenewal } from './packet-renewal.js';
 import { RELAY_TABLE } from './relay-rules.js';
 import { RelayWriter } from './relay-writer.js';
 import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches, RENEWAL_MESSAGES } from './renewal.js';
 import { ResetGuard } from './reset-guard.js';
+import { LEASE_SET } from './rule-parts.js';
 import {
   addToGateList,
   repairGateTable,
@@ -51,6 +56,8 @@ export const GATE_THREAD_NAME = 'baton-gate';
  * leaving the addresses unguarded.
  */
 const OWNED = NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST;
+/** The daemon is exiting, and the next one may have to start within the lease. */
+const RESTORE_ATTEMPTS = 3;
 const FILE_LISTS = ['floating', 'nic', 'probe'] as const;
 const LIST_LABELS = { floating: 'virtual IPs', nic: 'interfaces', probe: 'probe ports' } as const;
 /**
@@ -67,11 +74,8 @@ export interface GatekeeperOptions {
   now?: () => Ms;
   /** Replaces the size of the sets in which the kernel records the connections of a drain. */
   cachedFlowsMax?: number;
-  /**
-   * A hook that is called at the three points of a lease write where the process may be suspended: after adding the
-   * token, after checking the lease, and after the commit.
-   */
-  between?: (place: 'armed' | 'checked' | 'acted') => void;
+  /** A hook that is called at the three points of a lease write where the process may be suspended. */
+  between?: (place: GatePausePoint) => void;
 }
 
 export class GateTableWriter {
@@ -87,10 +91,11 @@ export class GateTableWriter {
   #lists: GateConfigLists;
   readonly #session = new NftablesSession(GATE_THREAD_NAME);
   readonly #renewal: LeaseRenewalBatches;
+  readonly packets: PacketRenewal;
   readonly relays: RelayWriter;
   readonly clientRules = new ClientRuleWriter(this.#session, (messages) => this.#commit(messages));
   readonly #resetGuard = new ResetGuard((messages) => this.#commit(messages));
-  #renewLateMaxMs: Ms;
+  #renewLateMaxMs: Ms = 0;
   readonly #history = { wasQuick: false };
   readonly #now: () => Ms;
   readonly #between: NonNullable<GatekeeperOptions['between']>;
@@ -123,13 +128,12 @@ export class GateTableWriter {
 
   /** Opens the netlink socket without changing anything, and throws if that fails. */
   constructor(config: GateConfig, options: GatekeeperOptions = {}) {
-    const { addresses, renewLateMaxMs, ungated = [] } = config;
+    const { addresses, ungated = [] } = config;
     this.#ungated = ungated.filter((address) => addresses.includes(address));
     this.#zones = config.zones ?? [];
     this.#configuredLists = this.#listsOf(config);
     this.#lists = this.#configuredLists;
     this.#probedAddresses = config.probedAddresses ?? {};
-    this.#renewLateMaxMs = renewLateMaxMs;
     this.#renewal = new LeaseRenewalBatches();
     this.relays = new RelayWriter(
       { session: this.#session, commit: (drafts) => this.#commit(drafts), flags: () => (this.#isOwner ? OWNED : 0) },
@@ -138,6 +142,20 @@ export class GateTableWriter {
     this.#offerOwner = options.owned ?? true;
     this.#now = options.now ?? monotonicMs;
     this.#between = options.between ?? (() => undefined);
+    this.packets = new PacketRenewal({
+      session: this.#session,
+      commit: (messages) => this.#commit(messages),
+      tables: () => (this.relays.hasTable ? [...GATE_TABLES, RELAY_TABLE] : GATE_TABLES),
+      now: this.#now,
+      between: this.#between,
+    });
+    this.#useTiming(config);
+  }
+
+  #useTiming({ leaseMs, renewLateMaxMs }: GateConfig): void {
+    this.#renewLateMaxMs = renewLateMaxMs;
+    const timeouts = leaseMs === undefined ? null : packetTimeouts(leaseMs, renewLateMaxMs);
+    if (!isDeepEqual(timeouts, this.packets.timeouts)) this.packets.timeouts = timeouts;
   }
 
   /** Whether this process owns the tables, so that no other program can alter them while it lives. */
@@ -158,6 +176,7 @@ export class GateTableWriter {
    */
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
     this.clientRules.forget();
+    this.packets.forget();
     const lists = start === 'adopt' ? await this.#listsWithLeftovers() : this.#lists;
     const found = await inspectGateTables(this.#session, lists);
     if (this.#hasForeignOwner(found.tables))
@@ -185,7 +204,8 @@ export class GateTableWriter {
    * write. Throws `NetlinkError`.
    */
   async applyConfig(config: GateConfig): Promise<void> {
-    const { addresses, renewLateMaxMs } = config;
+    const { addresses } = config;
+    this.packets.stop();
     const before = this.#lists;
     const both = (list: keyof GateConfigLists): string[] => [
       ...new Set([...before[list], ...this.#configuredLists[list]]),
@@ -195,7 +215,7 @@ export class GateTableWriter {
     this.#configuredLists = this.#listsOf(config);
     this.#lists = { floating: both('floating'), nic: both('nic'), probe: both('probe') };
     this.#probedAddresses = config.probedAddresses ?? {};
-    this.#renewLateMaxMs = renewLateMaxMs;
+    this.#useTiming(config);
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#tablesExist && grown.length > 0)
       await this.#commitLists(
@@ -278,6 +298,36 @@ export class GateTableWriter {
     await this.#commit(messages);
     this.#isOwner = false;
     this.relays.forget();
+  }
+
+  /**
+   * Removes the rules that renew the lease for good, because an earlier version of batond would not adopt the tables with
+   * them. It would not accept the size that they have given to the `lease` sets either, so those are replaced, and a
+   * running lease is written again. Throws `NetlinkError`.
+   */
+  async endPacketRenewal(): Promise<void> {
+    const { leaseEnd } = this.packets;
+    this.packets.forget();
+    this.packets.timeouts = null;
+    const messages = this.#tablesExist ? await this.packets.removal(GATE_TABLES) : [];
+    if (messages.length === 0) return;
+    const repairs = { sets: [LEASE_SET], chains: [], obsoleteSets: [LEASE_SET.name] };
+    messages.push(...GATE_TABLES.flatMap((table) => repairGateTable(table, repairs, this.#lists)));
+    const act = this.#renewal.actAfter(messages);
+    const readAt = this.#now();
+    const { leftMs } = await readGateLease(this.#session);
+    if (leftMs === 0) return this.#commit(messages);
+    const options = { tokenMs: this.#renewLateMaxMs, history: { wasQuick: false }, now: this.#now, newer: () => null };
+    const write = generateGateTransactions({ held: [], leaseEnd: leaseEnd ?? readAt + leftMs }, options);
+    for (let step = write.next(), attempts = 0; !step.done && attempts < RESTORE_ATTEMPTS;) {
+      const asked = step.value;
+      if (asked.do === 'expire') return this.#session.commit(expireLeaseBatch(false));
+      if (asked.do === 'arm') await this.#commit(this.#renewal.arm(asked.forMs));
+      const result =
+        asked.do === 'act' ? await this.#commitWithToken(act(Math.floor(asked.forMs)), messages.length) : 'done';
+      if (result === 'token-over') attempts++;
+      step = write.next(result);
+    }
   }
 
   /** Returns which of the configured lists differ from the contents of the kernel's sets. */
@@ -399,19 +449,32 @@ export class GateTableWriter {
     order: GateAddressesAndLeaseEnd,
     newer: () => GateAddressesAndLeaseEnd | null = () => null,
   ): Promise<GateOutcome> {
+    if (await this.packets.extend(order)) return { ok: true };
+    this.packets.stop();
     const write = generateGateTransactions(order, {
       tokenMs: this.#renewLateMaxMs,
       history: this.#history,
       now: this.#now,
-      newer,
+      newer: () => (order = newer() ?? order),
     });
     try {
+      // Rule G5 also applies if the lease has ended during a write with packets.
+      if (this.#now() >= (order.leaseEnd ?? Infinity)) await this.#transact({ do: 'expire' });
       let step = write.next();
       while (!step.done) step = write.next(await this.#transact(step.value));
+      if (step.value.ok) this.packets.follow(order);
       return step.value;
     } catch (error) {
       return this.#failed(error);
     }
+  }
+
+  /**
+   * Makes the write if it needs no transaction, and returns whether it did. This may be called during any other call
+   * except `write` and `applyConfig`. `ungated` is the argument of `gateAllExcept`.
+   */
+  async extend(order: GateAddressesAndLeaseEnd, ungated: readonly string[]): Promise<boolean> {
+    return this.#ungated.every((it) => ungated.includes(it)) && this.packets.extend(order);
   }
 
   /** Protects the current drains from a firewall reload, if the tables have no owner. It never throws. */
@@ -423,8 +486,7 @@ export class GateTableWriter {
     switch (asked.do) {
       case 'arm':
         await this.#prepare(this.#onInterfaces(asked.held), asked.relays);
-        await this.#session.commit(this.#renewal.arm(asked.forMs));
-        this.commits++;
+        await this.#commit([...this.packets.revocation(), ...this.#renewal.arm(asked.forMs)]);
         this.#between('armed');
         return 'done';
       case 'act': {
@@ -458,21 +520,30 @@ export class GateTableWriter {
   async #act(ids: readonly string[], relays: readonly GateRelay[], remainderMs: Ms): Promise<GateTransactionResult> {
     const held = this.#onInterfaces(ids);
     const wanted = addressSetKey(held);
-    const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held, this.relays.prepare(relays));
+    const changed = wanted === this.#held ? null : held;
+    const batch = this.#renewal.act(remainderMs, changed, this.relays.prepare(relays), this.packets.longestMs);
     try {
-      await this.#session.commit(batch);
+      if ((await this.#commitWithToken(batch, 0)) === 'token-over') return 'token-over';
     } catch (error) {
-      if (error instanceof NftTransactionError && error.isOnly(0, 'ENOENT')) {
-        this.refusals++;
-        return 'token-over';
-      }
       throw await this.#explainFailedWrite(error);
     }
-    this.commits++;
     this.#held = wanted;
     this.relays.written(held);
     await this.#dropLeftovers();
     await this.#writeServedPorts(ids);
+    return 'done';
+  }
+
+  /** Commits a transaction whose message at the index `tokenAt` deletes the token. */
+  async #commitWithToken(batch: NftBatch, tokenAt: number): Promise<GateTransactionResult> {
+    try {
+      await this.#session.commit(batch);
+    } catch (error) {
+      if (!(error instanceof NftTransactionError) || !error.isOnly(tokenAt, 'ENOENT')) throw error;
+      this.refusals++;
+      return 'token-over';
+    }
+    this.commits++;
     return 'done';
   }
 
@@ -517,6 +588,7 @@ export class GateTableWriter {
    * lease expires.
    */
   close(): void {
+    this.packets.close();
     this.#session.close();
   }
 }

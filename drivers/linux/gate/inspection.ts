@@ -23,7 +23,8 @@ import {
 } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
 import type { GateConfigLists } from './hook-rules.js';
-import { LEASE_ETHERTYPES } from './rule-parts.js';
+import { belongsToPacketRules } from './packet-rules.js';
+import { LEASE_ETHERTYPES, LEASE_SET } from './rule-parts.js';
 import {
   ARP_GATE_TABLE,
   INET_GATE_TABLE,
@@ -89,7 +90,9 @@ export async function ruleCountsMatch(
   table: NftTable,
   chains: readonly NftChain[],
 ): Promise<boolean> {
-  const found = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) => decodeRule(payload, table));
+  const found = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) =>
+    decodeRule(payload, table, (name) => !belongsToPacketRules({ name })),
+  );
   return text(found.map(({ chain }) => chain)) === text(chains.flatMap(({ name, rules }) => rules.map(() => name)));
 }
 
@@ -106,8 +109,11 @@ async function differences(
 ): Promise<{ lacks: GateTableRepairs | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
   // The rules that count clients may be present or not. They see only packets that the gate has admitted.
-  const isOfGate = (item: { name: string }): boolean => table !== INET_GATE_TABLE || !belongsToClientRules(item);
+  // So may those that renew the lease, whose effect each renewal verifies. The kernel gives the set that they update a size.
+  const isOfGate = (item: { name: string }): boolean =>
+    !belongsToPacketRules(item) && (table !== INET_GATE_TABLE || !belongsToClientRules(item));
   const sets = (await dumpSets(session, table)).filter(isOfGate);
+  for (const set of sets) if (set.name === LEASE_SET.name) delete set.size;
   const chains = (await dumpChains(session, table)).filter(isOfGate);
   const rules = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) =>
     decodeRule(payload, table, (chain) => isOfGate({ name: chain })),

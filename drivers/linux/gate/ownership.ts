@@ -35,5 +35,5 @@ export async function recreateGateTables(
       const elements = (await dumpSetElements(session, table, name)).map(({ key }) => ({ key }));
       messages.push(...addElements(table, name, elements));
     }
-  return leftMs === 0 ? messages : [...messages, ...addLeases(Math.floor(leftMs))];
+  return leftMs === 0 ? messages : [...messages, ...addLeases({ timeoutMs: Math.floor(leftMs) })];
 }

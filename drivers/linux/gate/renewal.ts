@@ -1,7 +1,7 @@
 /**
  * Builds the two nftables transactions of a lease renewal: one adds an expiring token, and the other writes the lease
- * only if that token still exists (rules G2, G4). They are encoded once and reused with a new token key and timeout, so
- * the cost does not depend on the number of addresses.
+ * only if that token still exists (rules G2, G4). The second is encoded in advance, and gets only its key and timeout
+ * afterward, so the cost does not depend on the number of addresses.
  */
 import type { Ms } from '../../../src/core/input.js';
 import { randomBytes } from '../native/crypto.js';
@@ -11,9 +11,15 @@ import { RELAY_TABLE } from './relay-rules.js';
 import { LEASE_ETHERTYPES } from './rule-parts.js';
 import { addToGateList, ARP_GATE_TABLE, flushGateList, INET_GATE_TABLE, GATE_TOKEN_KEY_BYTES } from './rules.js';
 
+/**
+ * A packet changes only the time that a lease has left (rule G9), and nft(8) cannot load a listing in which that exceeds
+ * the timeout. The timeout may therefore be longer than the lease.
+ */
+type LeaseTimes = Record<'timeoutMs' | 'leftMs', Ms>;
+
 /** Placeholder values that are searched for in the encoded batch, to find the offsets of the real values. */
 const KEY_MARK = Buffer.from('b1e55edc0ffe', 'hex');
-const TIMEOUT_MARK_MS = 0x0001_6b5a_1c3d_2e4f;
+const TIME_MARKS: LeaseTimes = { timeoutMs: 0x0001_6b5a_1c3d_2e4f, leftMs: 0x0001_6b5a_1c3d_2e50 };
 
 const flushLeases = (): NftMessage[] => [flushSet(ARP_GATE_TABLE, 'lease'), flushSet(INET_GATE_TABLE, 'lease')];
 
@@ -32,12 +38,12 @@ export const RELAYS_UNCHANGED: Record<'withTable' | 'withoutTable', RelayMessage
   withoutTable: { create: [], hasLease: false, update: [] },
 };
 
-const ipLease = (timeoutMs: Ms): NftSetElement[] => [{ key: LEASE_ETHERTYPES.ip, timeoutMs }];
+const ipLease = (times: Partial<LeaseTimes>): NftSetElement[] => [{ key: LEASE_ETHERTYPES.ip, ...times }];
 
-export function addLeases(timeoutMs: Ms): NftMessage[] {
+export function addLeases(times: Partial<LeaseTimes>): NftMessage[] {
   return [
-    ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs }]),
-    ...addElements(INET_GATE_TABLE, 'lease', ipLease(timeoutMs)),
+    ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, ...times }]),
+    ...addElements(INET_GATE_TABLE, 'lease', ipLease(times)),
   ];
 }
 
@@ -57,21 +63,24 @@ export const RENEWAL_MESSAGES = 5;
 class BatchTemplate {
   readonly #batch: NftBatch;
   readonly #keys: number[];
-  readonly #timeouts: number[];
+  readonly #times: [keyof LeaseTimes, number][];
 
   /** The `fixed` messages follow `drafts`, and are not searched for placeholders. */
   constructor(drafts: readonly NftMessage[], fixed: readonly NftMessage[] = []) {
     this.#batch = encodeNftBatch([...drafts, ...fixed]);
-    const timeoutMark = Buffer.alloc(8);
-    timeoutMark.writeBigUInt64BE(BigInt(TIMEOUT_MARK_MS));
     const open = this.#batch.bytes.subarray(0, this.#batch.starts[drafts.length]);
     this.#keys = findOffsets(KEY_MARK, open);
-    this.#timeouts = findOffsets(timeoutMark, open);
+    this.#times = (['timeoutMs', 'leftMs'] as const).flatMap((name) => {
+      const mark = Buffer.alloc(8);
+      mark.writeBigUInt64BE(BigInt(TIME_MARKS[name]));
+      return findOffsets(mark, open).map((at): [keyof LeaseTimes, number] => [name, at]);
+    });
   }
 
-  fill(key: Uint8Array, timeoutMs: Ms): NftBatch {
+  fill(key: Uint8Array, leftMs: Ms, timeoutMinMs: Ms = 0): NftBatch {
+    const times = { leftMs, timeoutMs: Math.max(leftMs, timeoutMinMs) };
     for (const at of this.#keys) this.#batch.bytes.set(key, at);
-    for (const at of this.#timeouts) this.#batch.bytes.writeBigUInt64BE(BigInt(timeoutMs), at);
+    for (const [name, at] of this.#times) this.#batch.bytes.writeBigUInt64BE(BigInt(times[name]), at);
     return this.#batch;
   }
 }
@@ -83,30 +92,20 @@ function findOffsets(mark: Buffer, bytes: Buffer): number[] {
 }
 
 export class LeaseRenewalBatches {
-  readonly #arming: BatchTemplate;
-  readonly #acting: BatchTemplate;
+  readonly #acting = new BatchTemplate(LeaseRenewalBatches.#act(RELAYS_UNCHANGED.withoutTable));
   /** The cached template that does more than `#acting`. `text` identifies the held addresses that it writes. */
   #changing: { text: string | undefined; relays: RelayMessages; form: BatchTemplate } | null = null;
   readonly #key = randomBytes(GATE_TOKEN_KEY_BYTES);
   #count = randomBytes(4).readUInt32BE();
-
-  constructor() {
-    this.#arming = new BatchTemplate(
-      addElements(INET_GATE_TABLE, 'token', [{ key: KEY_MARK, timeoutMs: TIMEOUT_MARK_MS }]),
-    );
-    this.#acting = new BatchTemplate(LeaseRenewalBatches.#act(RELAYS_UNCHANGED.withoutTable));
-  }
 
   /** An element's timeout starts when the kernel reads its message, so the leases closely follow the token. */
   static #act({ create, hasLease }: RelayMessages): NftMessage[] {
     return [
       deleteElements(INET_GATE_TABLE, 'token', [KEY_MARK]),
       ...flushLeases(),
-      ...addLeases(TIMEOUT_MARK_MS),
+      ...addLeases(TIME_MARKS),
       ...create,
-      ...(hasLease
-        ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLease(TIMEOUT_MARK_MS))]
-        : []),
+      ...(hasLease ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLease(TIME_MARKS))] : []),
     ];
   }
 
@@ -126,23 +125,34 @@ export class LeaseRenewalBatches {
   }
 
   /**
-   * Returns the transaction that creates a unique token, a set element that expires after `forMs`. The following lease
+   * Returns the messages that create a unique token, a set element that expires after `forMs`. The following lease
    * write succeeds only while it exists.
    */
-  arm(forMs: Ms): NftBatch {
+  arm(forMs: Ms): NftMessage[] {
     this.#count = (this.#count + 1) >>> 0;
     // The token's key ends in a counter. The rest of the key and the counter's initial value are random per process, so
     // two processes cannot consume each other's tokens.
     this.#key.writeUInt32BE(this.#count, GATE_TOKEN_KEY_BYTES - 4);
-    return this.#arming.fill(this.#key, forMs);
+    return addElements(INET_GATE_TABLE, 'token', [{ key: this.#key, timeoutMs: forMs }]);
   }
 
   /**
    * Returns the transaction that allows this node's floating addresses for `remainderMs`. If the token from `arm` has
    * expired, the kernel rejects the first message, and no other, with ENOENT. `held` is the new set of allowed
-   * addresses, or null to keep the current one.
+   * addresses, or null to keep the current one. `timeoutMinMs` is the longest time that a packet may give the lease.
    */
-  act(remainderMs: Ms, held: readonly string[] | null, relays = RELAYS_UNCHANGED.withoutTable): NftBatch {
-    return this.prepare(held, relays).fill(this.#key, remainderMs);
+  act(
+    remainderMs: Ms,
+    held: readonly string[] | null,
+    relays = RELAYS_UNCHANGED.withoutTable,
+    timeoutMinMs: Ms = 0,
+  ): NftBatch {
+    return this.prepare(held, relays).fill(this.#key, remainderMs, timeoutMinMs);
+  }
+
+  /** Returns a function like `act`, whose transactions begin with these messages. */
+  actAfter(messages: readonly NftMessage[]): (remainderMs: Ms) => NftBatch {
+    const form = new BatchTemplate([...messages, ...LeaseRenewalBatches.#act(RELAYS_UNCHANGED.withoutTable)]);
+    return (remainderMs) => form.fill(this.#key, remainderMs);
   }
 }

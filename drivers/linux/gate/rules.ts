@@ -320,13 +320,13 @@ export function createGateTables(lists: GateConfigLists, tableFlags: number): Nf
 /** The sets and chains that a table lacks, and the obsolete sets that it has. */
 export type GateTableRepairs = GateTableContents & { obsoleteSets: readonly string[] };
 
-/** Returns the messages that repair an existing table and rewrite its rules. The sets keep their elements, so a lease continues. */
+/** Returns the messages that repair an existing table and rewrite its rules. The other sets keep their elements, so a lease continues. */
 export function repairGateTable(table: GateTable, repairs: GateTableRepairs, lists: GateConfigLists): NftMessage[] {
   return [
-    ...repairs.sets.map((set, i) => newSet(table, set, i + 1)),
-    ...repairs.chains.map((chain) => newChain(table, chain)),
     flushRules(table),
     ...repairs.obsoleteSets.map((name) => deleteSet(table, name)),
+    ...repairs.sets.map((set, i) => newSet(table, set, i + 1)),
+    ...repairs.chains.map((chain) => newChain(table, chain)),
     ...ruleMessages(table, chainsOf(table, lists)),
   ];
 }

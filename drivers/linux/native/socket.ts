@@ -73,6 +73,7 @@ export const SO = {
   sendBufferForce: 32,
   receiveBufferForce: 33,
   timestampNs: 35,
+  mark: 36,
   memoryInfo: 55,
   networkCookie: 71,
 } as const;

@@ -122,6 +122,8 @@ export interface NftSetElement {
   key: Uint8Array;
   /** The element's timeout, which starts when the transaction is committed. */
   timeoutMs?: Ms;
+  /** The part of the timeout that remains, if it is not the whole (Linux 5.3). */
+  leftMs?: Ms;
 }
 
 /** A set element from a dump, with its remaining lifetime. */
@@ -244,11 +246,12 @@ export function flushSet(table: NftTable, set: string): NftMessage {
   ]);
 }
 
-function elementParts(table: NftTable, set: string, elements: readonly NftSetElement[]): Uint8Array[] {
-  const list = elements.map(({ key, timeoutMs }) =>
+export function elementParts(table: NftTable, set: string, elements: readonly NftSetElement[]): Uint8Array[] {
+  const list = elements.map(({ key, timeoutMs, leftMs }) =>
     nest(NFTA_LIST_ELEM, [
       nest(NFTA_ELEMENT.key, [attribute(NFTA_DATA_VALUE, key)]),
       ...(timeoutMs === undefined ? [] : [attributeBe64(NFTA_ELEMENT.timeout, timeoutMs)]),
+      ...(leftMs === undefined ? [] : [attributeBe64(NFTA_ELEMENT.expiration, leftMs)]),
     ]),
   );
   return [

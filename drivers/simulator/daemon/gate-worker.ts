@@ -1,13 +1,24 @@
 /**
  * Simulates the worker that writes the lease to nftables in three steps: add an expiring token, check the lease, and
  * commit if the token still exists (rules G2 to G4). Each transaction takes as long as a kernel commit. The process may
- * be frozen between any two steps, but a submitted transaction still completes.
+ * be frozen between any two steps, but a submitted transaction still completes. A plain renewal takes the same steps with
+ * packets (rule G9), which can wait in a queue just as long.
  */
+import type { Timing } from '../../../src/config/cluster.js';
 import type { Action } from '../../../src/core/action.js';
 import type { GateOutcome, Input, Ms } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
+import { leaseMs } from '../../../src/core/membership/leases/lease-duration.js';
+import {
+  chooseTimeout,
+  hasOrdinaryLease,
+  isExtension,
+  packetTimeouts,
+  type PacketTimeouts,
+} from '../../gate-extension.js';
 import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../../gate-write.js';
 import type { Host } from '../host/host.js';
+import type { SimulatedFirewallGate } from '../kernel/gate.js';
 import type { Random } from '../random.js';
 
 type WriteGate = Extract<Action, { kind: 'write-gate' }>;
@@ -31,6 +42,8 @@ export interface GateWorkerOptions {
   /** The floating addresses in the configuration file. */
   floating: readonly string[];
   tokenMs: Ms;
+  /** Without these, every write is a transaction. */
+  timeouts?: PacketTimeouts;
   /** Returns the time on this node's own clock, in which leases are expressed. */
   now: () => Ms;
   written: (id: number, outcome: GateOutcome, tookMs: Ms) => void;
@@ -40,6 +53,12 @@ export interface GateWorkerOptions {
    * frozen.
    */
   mayPause: () => void;
+}
+
+type GateTiming = Pick<GateWorkerOptions, 'tokenMs' | 'timeouts'>;
+
+export function gateTiming(timing: Timing): GateTiming {
+  return { tokenMs: timing.renewLateMaxMs, timeouts: packetTimeouts(leaseMs(timing), timing.renewLateMaxMs) };
 }
 
 export class SimulatedGateWorker {
@@ -53,13 +72,12 @@ export class SimulatedGateWorker {
   #floating: ReadonlySet<string>;
   /** The floating addresses of earlier configurations. They are kept until the first write under the current one. */
   #previousAddresses: string[] = [];
-  /**
-   * The IDs of three lease write requests: the newest, the one being written, and the newest under an earlier
-   * configuration.
-   */
   readonly #history = { wasQuick: false };
+  /** The ID of the newest request. */
   #posted = 0;
-  #writing = 0;
+  #writing: WriteGate | null = null;
+  /** The request that the kernel implements, if packets may extend its lease. */
+  #extensible: WriteGate | null = null;
   #lastIdOfPreviousConfig = 0;
 
   constructor(options: GateWorkerOptions) {
@@ -74,8 +92,9 @@ export class SimulatedGateWorker {
    * Applies a new list of floating addresses. Additions take effect immediately, and removals with the first write that
    * is requested after this call.
    */
-  applyConfig(floating: readonly string[], tokenMs: Ms): void {
-    this.#options = { ...this.#options, floating, tokenMs };
+  applyConfig(floating: readonly string[], timing: GateTiming): void {
+    this.#options = { ...this.#options, floating, ...timing };
+    this.#extensible = null;
     this.#previousAddresses.push(...this.#floating);
     this.#floating = new Set(floating);
     this.#lastIdOfPreviousConfig = this.#posted;
@@ -130,15 +149,18 @@ export class SimulatedGateWorker {
     const { tokenMs, now, written } = this.#options;
     const startedAt = now();
     let newest = action;
-    this.#writing = action.id;
+    this.#writing = action;
     const newer = (): WriteGate | null => {
       if (this.#waiting === null) return null;
       newest = this.#waiting;
-      this.#writing = newest.id;
+      this.#writing = newest;
       this.#waiting = null;
       return newest;
     };
     this.#advanceWrite(generateGateTransactions(action, { tokenMs, history: this.#history, now, newer }), (outcome) => {
+      const isCurrent = outcome.ok && newest.id > this.#lastIdOfPreviousConfig;
+      this.#extensible =
+        isCurrent && hasOrdinaryLease(newest, now(), this.#options.timeouts?.leaseMs ?? 0) ? newest : null;
       written(newest.id, outcome, now() - startedAt);
       this.#next();
     });
@@ -154,20 +176,37 @@ export class SimulatedGateWorker {
       answer(step.value);
       return;
     }
+    const effect = this.#withPackets(step.value) ?? (() => this.#transact(step.value));
     const transact = (): void =>
-      this.#commit(
-        () => this.#transact(step.value),
-        (done) => {
-          if (done === 'missing') answer(MISSING);
-          else if (typeof done === 'object') answer(done);
-          // The write came too late, because its token has expired. The Linux driver retries immediately, whereas the
-          // simulator reports each refusal to the node, which requests a new write.
-          else if (done === 'token-over') answer({ ok: false, why: 'late' });
-          else this.#advanceWrite(write, answer, done);
-        },
-      );
+      this.#commit(effect, (done) => {
+        if (done === 'missing') answer(MISSING);
+        else if (typeof done === 'object') answer(done);
+        // The write came too late, because its token has expired. The Linux driver retries immediately, whereas the
+        // simulator reports each refusal to the node, which requests a new write.
+        else if (done === 'token-over') answer({ ok: false, why: 'late' });
+        else this.#advanceWrite(write, answer, done);
+      });
     if (step.value.do === 'act') this.#pausing(transact);
     else transact();
+  }
+
+  /** Returns the effect of the packets that make this step, or null if it needs a transaction. */
+  #withPackets(asked: GateTransaction): (() => ReturnType<SimulatedFirewallGate['extend']>) | null {
+    const { host, timeouts, now } = this.#options;
+    const [written, order, key] = [this.#extensible, this.#writing!, this.#key];
+    if (asked.do !== 'act' || !written || !timeouts || !isExtension(written, order, now(), timeouts.leaseMs))
+      return null;
+    const choice = chooseTimeout(timeouts, asked.forMs);
+    if (choice === null || !host.gate.isOpen()) return null;
+    const { timeoutMs, repeatInMs } = choice;
+    return () => {
+      const result = host.gate.extend(key, timeoutMs);
+      if (result === 'done' && repeatInMs !== undefined)
+        host.sim.clock.after(repeatInMs, () => {
+          if (!this.#ended && this.#frozen === 0 && this.#posted === order.id) host.gate.repeatExtension(repeatInMs);
+        });
+      return result;
+    };
   }
 
   #transact(asked: GateTransaction): GateTransactionResult | 'missing' | GateOutcome {
@@ -191,7 +230,7 @@ export class SimulatedGateWorker {
    * one.
    */
   #done<T extends string>(outcome: T): T {
-    if (outcome !== 'done' || this.#writing <= this.#lastIdOfPreviousConfig) return outcome;
+    if (outcome !== 'done' || this.#writing!.id <= this.#lastIdOfPreviousConfig) return outcome;
     this.#previousAddresses = [];
     this.#options.host.gate.setFloatingAddresses(this.#floating);
     return outcome;
@@ -215,6 +254,7 @@ export class SimulatedGateWorker {
 
   #restoreRules(): void {
     const { host, lost } = this.#options;
+    this.#extensible = null;
     this.#commit(
       () => host.gate.install([...this.#floating, ...this.#previousAddresses]),
       () =>

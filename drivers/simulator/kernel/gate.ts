@@ -214,6 +214,19 @@ export class SimulatedFirewallGate {
     return 'done';
   }
 
+  /** Rule G9: restarts the timeout of a running lease with a packet, if the token from `arm` has not expired. */
+  extend(key: number, forMs: Ms): 'done' | 'token-over' {
+    const token = this.#token;
+    if (token?.key !== key || this.#clock.now >= token.end || !this.isOpen()) return 'token-over';
+    this.#write([...this.#held], this.#clock.now + forMs + this.#lateMs());
+    return 'done';
+  }
+
+  /** Repeats a write with packets `laterMs` after the last one, with the same timeout. */
+  repeatExtension(laterMs: Ms): void {
+    if (this.isOpen()) this.#write([...this.#held], this.#leaseEnd + laterMs);
+  }
+
   close(held: readonly string[]): 'done' | 'missing' {
     if (!this.isInstalled) return 'missing';
     this.#writeRelays(NO_RELAYS);

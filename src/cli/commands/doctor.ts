@@ -3,7 +3,6 @@ import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/
 import type { DaemonStatus } from '../../client/document.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
-import { checkAuditLog } from '../../host/audit-log.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
 import { BatonCommand, EXIT } from '../command.js';
@@ -12,6 +11,7 @@ import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
 import { GENEROUS_TIMEOUT } from '../doctor/node-timeout.js';
 import { diagnoseNodeVersion } from '../doctor/node-version.js';
+import { diagnoseRenewal } from '../doctor/lease-renewal.js';
 import { diagnoseSwap } from '../doctor/swap.js';
 import { ProgressLine } from '../progress-line.js';
 import { colorizerFor } from '../../render/text/colors.js';
@@ -49,8 +49,8 @@ export default class Doctor extends BatonCommand {
     );
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
-    found.push(...diagnoseNodeVersion(), ...(await checkAuditLog(cluster)));
-    if (daemon !== null) found.push(...diagnoseSwap(daemon.pid));
+    found.push(...diagnoseNodeVersion());
+    if (daemon !== null) found.push(...diagnoseSwap(daemon.pid), ...(await diagnoseRenewal(daemon)));
     const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
     if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
     else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {

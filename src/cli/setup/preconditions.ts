@@ -3,7 +3,6 @@ import type { Cluster } from '../../config/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import { holdsClusterState } from '../../daemon/revisions/stored-config.js';
-import { checkAuditLog } from '../../host/audit-log.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import { checkHostAndFiles } from '../../host/host-check.js';
 import { listHostNics } from '../../host/host.js';
@@ -52,12 +51,9 @@ export async function findRemoteUse(virtualIps: readonly PlacedAddress[]): Promi
   return (await Promise.all(uses)).find((use) => use !== null) ?? null;
 }
 
-/** Makes the checks of `baton check --host` and that of the audit log, and logs their warnings. */
+/** Makes the checks of `baton check --host`, and logs their warnings. */
 export async function assertHostIsReady(cluster: Cluster, self: LocalNode, log: (line: string) => void): Promise<void> {
-  const findings = [
-    ...allHostFindings(await checkHostAndFiles(self.config, cluster, self.name)),
-    ...(await checkAuditLog(cluster)),
-  ];
+  const findings = allHostFindings(await checkHostAndFiles(self.config, cluster, self.name));
   const linesOf = (wanted: string): string[] =>
     findings.filter(({ severity }) => severity === wanted).map(({ text, fix }) => `${text}; ${fix}`);
   for (const line of linesOf('warning')) log(`warning: ${line}`);

@@ -20,6 +20,7 @@ import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { floatingInterfaceNames, gateScope } from '../../core/takeover/floating-interfaces.js';
 import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
+import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import { startBundledThread } from '../bundled.js';
 import type { EngineSettings } from './engine-port.js';
 
@@ -81,6 +82,7 @@ function gateConfig(cluster: Cluster, self: ClusterNode): Required<Omit<GateConf
       ),
     ),
     renewLateMaxMs,
+    leaseMs: leaseMs(cluster.timing),
   };
 }
 

@@ -75,6 +75,7 @@ export class EngineHandle {
       pid: process.pid,
       uptimeMs: Math.round(monotonicMs() - this.#startedAt),
       lateness: answer.lateness,
+      ...(answer.renewalProblem !== undefined && { renewalProblem: answer.renewalProblem }),
       shadow,
       inputs: answer.inputs,
       status: answer.status,

@@ -73,7 +73,14 @@ export type MessageToEngine =
 
 export type MessageFromEngine =
   | { say: 'ready' }
-  | { say: 'status'; id: number; status: NodeStatus; lateness: WakeUpLatency; inputs: number }
+  | {
+      say: 'status';
+      id: number;
+      status: NodeStatus;
+      lateness: WakeUpLatency;
+      inputs: number;
+      renewalProblem?: string | undefined;
+    }
   | { say: 'path-table'; id: number; table: PathTableStatus }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'listeners'; package: string; news: PlannedMoveNotice }

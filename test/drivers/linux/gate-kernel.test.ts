@@ -596,19 +596,24 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     ]);
   });
 
-  it.each(['armed', 'checked', 'acted'] as const)(
-    `G2 to G4: the gate never stays open past the lease when its writer is suspended at the step "%s", in ${TIMES} attempts`,
-    async (place) => {
+  it.each(
+    (['armed', 'checked', 'acted'] as const).flatMap((at) => [[at, 'transactions'] as const, [at, 'packets'] as const]),
+  )(
+    `G2 to G4: the gate never stays open past the lease when its writer is suspended at the step "%s" of a write with %s, in ${TIMES} attempts`,
+    async (place, means) => {
       addAddresses();
       addStaticNeighbors();
-      const writer = await startWriter();
+      const writer = await startWriter(means === 'packets' ? { leaseMs: 400 } : {});
       await startServer('echo');
       const asker = await startAsker(V4);
+      if (means === 'packets') await expect.poll(() => nft(a, 'list ruleset')).toContain('chain renew');
       const random = { seed: 1 };
       let [late, worst, answered] = [0, -Infinity, 0];
       for (let i = 0; i < TIMES; i++) {
         const stopMs = 5 + nextRandom(random) * 300;
         await write(writer, [], null);
+        // Packets only extend a lease that is running.
+        if (means === 'packets') await write(writer, BOTH, 99);
         writer.send({ ask: 'write', id: ++ids, held: BOTH, forMs: 100 + nextRandom(random) * 300, stopAt: place });
         const { leaseEnd } = await writer.next(is('stopping'));
         await sleep(stopMs);

@@ -6,6 +6,7 @@ import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeepe
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import { inspectGateTables, readGateLease, readGateLists } from '../../../../drivers/linux/gate/inspection.js';
 import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
+import { NftablesChangeWatcher } from '../../../../drivers/linux/gate/watch.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
 import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
 import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate/gate-port.js';
@@ -28,19 +29,46 @@ export type ToWriter =
   /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
   | { ask: 'release' }
+  /** Starts a write of the client counters that waits like one behind another program's transaction, or ends that wait. */
+  | { ask: 'block'; isBlocked: boolean }
   | { ask: 'inspect' };
 export type FromWriter =
   | MessageFromThread<GateInput>
   | { kind: 'ready' }
+  | { kind: 'blocked' }
   | { kind: 'stopping'; at: Place; leaseEnd: number }
   /**
    * `opensUntil` is how long the kernel keeps the gate open, read right after the write. `leaseEnd` is the latest time
    * allowed.
    */
   | { kind: 'wrote'; id: number; leaseEnd: number; opensUntil: number }
-  | { kind: 'inspected'; wrong: string[]; flags: number[]; held: string[]; leftMs: number };
+  | {
+      kind: 'inspected';
+      wrong: string[];
+      flags: number[];
+      held: string[];
+      leftMs: number;
+      /** The number of transactions in the namespace since this process started. */
+      transactions: number;
+      renewalProblem: string | null;
+    };
 
 const say = (message: unknown): void => void process.send?.(message);
+
+/** Holds the next transaction back, and returns a function that lets it continue. */
+function blockNextCommit(): () => void {
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- The replacement calls it with the same `this`.
+  const { commit } = NftablesSession.prototype;
+  let unblock!: () => void;
+  const unblocked = new Promise<void>((resolve) => (unblock = resolve));
+  NftablesSession.prototype.commit = async function (batch): Promise<void> {
+    NftablesSession.prototype.commit = commit;
+    say({ kind: 'blocked' });
+    await unblocked;
+    return commit.call(this, batch);
+  };
+  return unblock;
+}
 
 function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSetting): void {
   const session = new NftablesSession('looker');
@@ -53,10 +81,13 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
     // Wait long enough for the signal to take effect. The suspension then extends this wait.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
   };
+  let transactions = 0;
+  new NftablesChangeWatcher((count) => (transactions += count));
   const gate = new Gate(data, { owned, cachedFlowsMax, between });
   gate.onInput(say);
   gate.onNote((text) => say({ kind: 'noted', text }));
   const settled = (): Promise<void> => new Promise((resolve) => gate.settle(resolve));
+  let unblock = (): void => undefined;
   const take = async (message: ToWriter): Promise<void> => {
     if (message.ask === 'inspect') {
       await settled();
@@ -66,9 +97,16 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
         wrong,
         flags: tables.map(({ flags }) => flags),
         ...(await readGateLease(session)),
+        transactions,
+        renewalProblem: gate.renewalProblem,
       });
     }
     if (message.ask === 'release') return gate.release();
+    if (message.ask === 'block' && !message.isBlocked) return unblock();
+    if (message.ask === 'block') {
+      unblock = blockNextCommit();
+      return void gate.clientRules.write({ watched: [], ignored: [] });
+    }
     if (message.ask === 'serve-for') return gate.setRealServerAddresses(message.addresses);
     if (message.ask === 'burst') {
       for (const order of message.orders)

@@ -146,7 +146,7 @@ describe('nftables transactions', () => {
     const keys = new Set<string>();
     const sizes = new Set<number>();
     for (let i = 1; i <= 100; i++) {
-      const armed = Buffer.from(renewal.arm(20).bytes);
+      const armed = encodeNftBatch(renewal.arm(20)).bytes;
       const key = decodeElements(decodeMessages(armed)[1]!.payload)[0]!.key.toString('hex');
       keys.add(key);
       const acting = renewal.act(i, null).bytes;
