@@ -6,7 +6,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { returnFreedMemory } from '../../drivers/linux/runtime/freed-memory.js';
+import { returnFreedMemory } from '../host/freed-memory.js';
 import type { CompanionServiceName } from '../core/reporting/cause.js';
 import { Control } from '../client/control.js';
 import {

@@ -15,7 +15,7 @@ import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { returnFreedMemory } from '../../drivers/linux/runtime/freed-memory.js';
+import { returnFreedMemory } from '../host/freed-memory.js';
 import { raiseProcessPriority } from '../../drivers/linux/runtime/priority.js';
 import { keepCodeInMemory } from '../../drivers/linux/runtime/resident-code.js';
 import { replaceProcess } from '../../drivers/linux/native/spawn.js';
