@@ -43,7 +43,7 @@ export interface GateWorkerOptions {
   floating: readonly string[];
   tokenMs: Ms;
   /** Without these, every write is a transaction. */
-  timeouts?: PacketTimeouts;
+  timeouts?: PacketTimeouts | undefined;
   /** Returns the time on this node's own clock, in which leases are expressed. */
   now: () => Ms;
   written: (id: number, outcome: GateOutcome, tookMs: Ms) => void;
@@ -55,11 +55,8 @@ export interface GateWorkerOptions {
   mayPause: () => void;
 }
 
-type GateTiming = Pick<GateWorkerOptions, 'tokenMs' | 'timeouts'>;
-
-export function gateTiming(timing: Timing): GateTiming {
-  return { tokenMs: timing.renewLateMaxMs, timeouts: packetTimeouts(leaseMs(timing), timing.renewLateMaxMs) };
-}
+export const packetTimeoutsOf = (timing: Timing): PacketTimeouts =>
+  packetTimeouts(leaseMs(timing), timing.renewLateMaxMs);
 
 export class SimulatedGateWorker {
   #options: GateWorkerOptions;
@@ -92,8 +89,8 @@ export class SimulatedGateWorker {
    * Applies a new list of floating addresses. Additions take effect immediately, and removals with the first write that
    * is requested after this call.
    */
-  applyConfig(floating: readonly string[], timing: GateTiming): void {
-    this.#options = { ...this.#options, floating, ...timing };
+  applyConfig(floating: readonly string[], tokenMs: Ms, timeouts?: PacketTimeouts): void {
+    this.#options = { ...this.#options, floating, tokenMs, timeouts };
     this.#extensible = null;
     this.#previousAddresses.push(...this.#floating);
     this.#floating = new Set(floating);

@@ -193,6 +193,7 @@ class Engine {
           status: { ...status, dropped },
           lateness: this.#driver.lateness(),
           inputs: this.#inputs,
+          renewalProblem: this.#threads.gate?.renewalProblem ?? undefined,
         });
         break;
       }
