@@ -436,6 +436,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'drift':
         throw new Error('clock drift is available only in the simulator, because network namespaces share one clock');
       case 'source-guard':
+      case 'filter-addresses':
+      case 'suppress-arp':
       case 'mtu':
       case 'drop-trunk':
       case 'clog':

@@ -82,6 +82,10 @@ const FAULTS = {
   'bind-port': [nic],
   /** Makes the switch port drop the node's packets that have another host's source address. It works only in the simulator. */
   'source-guard': [nic],
+  /** Makes the switch port drop the node's ARP and IP packets, but not its poll frames. It works only in the simulator. */
+  'filter-addresses': [nic],
+  /** Makes the switch answer flooded ARP and NDP requests from what it has learned. It works only in the simulator. */
+  'suppress-arp': [bridge],
   /** Sets the MTU of the NIC. It works only in the simulator. */
   mtu: [nic, requiredArg('bytes', positiveIntegerParser('the MTU'))],
   /**

@@ -30,6 +30,7 @@ import {
 } from './net-faults.js';
 import { addAddressManually, injectDaemonFault, injectHostFault } from './node-faults.js';
 import { SimulatedNetworkManager } from '../host/competing-software.js';
+import { ArpSuppression } from '../network/arp-suppression.js';
 import { injectReachabilityFault } from './reachability-faults.js';
 import type { HealFault } from '../wire.js';
 
@@ -70,6 +71,20 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       const cable = cableAt(network, fault.at);
       cable.guardsSources = true;
       return () => (cable.guardsSources = false);
+    }
+    case 'filter-addresses': {
+      const cable = cableAt(network, fault.at);
+      const setFilter = (isOn: boolean): void => {
+        cable.filtersAddresses = isOn;
+        network.sim.changed();
+      };
+      setFilter(true);
+      return () => setFilter(false);
+    }
+    case 'suppress-arp': {
+      const bridge = getOrThrow(network.bridges, fault.switch, 'switch');
+      bridge.suppression = new ArpSuppression();
+      return () => (bridge.suppression = null);
     }
     case 'mtu': {
       const { host, nic } = nicAt(network, fault.at);

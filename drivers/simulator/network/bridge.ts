@@ -6,6 +6,7 @@ import type { Ms } from '../../../src/core/input.js';
 import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
 import { ETCD_PORT } from '../arbiter/arbiter.js';
+import type { ArpSuppression } from './arp-suppression.js';
 import { Cable, type CableEnd } from './cable.js';
 import type { Frame, SimulationEnvironment } from '../wire.js';
 
@@ -20,6 +21,8 @@ const REPLAY_EVERY_MS: Ms = 0.02;
 export class Bridge {
   readonly name: string;
   readonly ports: Port[] = [];
+  /** Injected fault: the switch answers flooded ARP requests and neighbor solicitations itself. */
+  suppression: ArpSuppression<Port> | null = null;
   readonly #sim: SimulationEnvironment;
   readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
   #powered = true;
@@ -88,6 +91,8 @@ export class Bridge {
       this.#recording.push(frame);
     this.#learn(frame.source, port);
     if (frame.destination.startsWith(LINK_LOCAL_GROUP)) return;
+    const reply = this.suppression?.answer(port, frame);
+    if (reply) return port.cable?.send(port, reply, hops);
     const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
     if (known === port) return;
     if (known) known.cable?.send(known, frame, hops);

@@ -48,6 +48,8 @@ export class Cable {
   bound: string | null = null;
   /** Injected fault: whether frames toward end 1 are dropped if they have another host's source IP address. */
   guardsSources = false;
+  /** Injected fault: whether ARP and IP packets toward end 1 are dropped. */
+  filtersAddresses = false;
   /** Injected fault: frames longer than this are dropped in both directions. */
   longest = Infinity;
   /** Injected fault: the extra delay that is added to each frame. */
@@ -174,6 +176,7 @@ export class Cable {
     if (!this.#carrier || this.drops[towards] || hops >= HOPS_MAX) return;
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
     if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
+    if (towards === 1 && this.filtersAddresses && frame.etherType !== ETHERTYPE_POLL) return;
     if (frameLength(frame) > this.longest) return;
     if (this.#losses.length > 0 && this.#loses(frame, towards)) return;
     const end = this.ends[towards];
