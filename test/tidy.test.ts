@@ -143,6 +143,7 @@ describe('layers', () => {
         'configured/secret.ts',
         'configured/address-label.ts',
         'configured/arbiter-location.ts',
+        'configured/arp-inspection.ts',
         'configured/routed.ts',
         'configured/target-loss.ts',
         'membership/leases/lease-duration.ts',

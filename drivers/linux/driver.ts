@@ -354,6 +354,7 @@ export class LinuxDriver implements Driver {
       case 'persist':
       case 'observe':
       case 'read-links':
+      case 'read-neighbors':
         return this.#options.hands.post(action);
       case 'send-datagram':
         if (action.mac) return this.#wire.outbox.add(action.nic, encodeHeartbeatFrame(action.mac, action.bytes));

@@ -154,6 +154,8 @@ export interface PackageProgram {
    * `ocf` program that does not state `every`, and is not part of the digest.
    */
   detectsCrash?: true;
+  /** The arguments of a `route` resource. They are not part of the digest, which covers them in the commands. */
+  route?: string;
   /** The default timeout for the program's commands, and also the time from SIGTERM to SIGKILL. */
   timeoutMs: Ms;
   startTimeoutMs?: Ms;

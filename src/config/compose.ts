@@ -21,7 +21,7 @@ import { buildHealthCheckFromConfig, withCrashDetection, withImpliedPreference }
 import { buildCopyJobFromConfig } from './schema/copy-schema.js';
 import { buildHookFromConfig } from './schema/hook-schema.js';
 import { buildNotificationFromConfig } from './schema/notify-schema.js';
-import { buildProgramFromConfig, isStorageResource, withProgramCrashDetection } from './schema/program-schema.js';
+import { buildProgramFromConfig, isStorageResource, withUndigestedFields } from './schema/program-schema.js';
 import { buildProviderAddressFromConfig } from './schema/provider-schema.js';
 import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
 import { withDefaultTimingSettings, TIMING_PROFILES } from './timing.js';
@@ -229,16 +229,14 @@ export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
   const fenceAgents = content.fenceAgents.map((agent, i): FenceAgent => {
     return file.fenceAgents[i]!.timeout === undefined ? { ...agent, mayTakeLonger: true } : agent;
   });
-  // The same goes for `detectsCrash` and an implied `preference`, which release 0.3.0 does not know.
+  // The same goes for `detectsCrash`, `route` and an implied `preference`, which release 0.3.0 does not know.
   const packages = content.packages.map((pkg): Package => {
     const written = file.packages[pkg.name]!.checks;
     const checks = pkg.checks?.map((check, i) =>
       withCrashDetection(withImpliedPreference(check, written[i]!), written[i]!, content.nodes),
     );
     const resources = pkg.resources.map((resource, i) =>
-      resource.kind === 'address'
-        ? resource
-        : withProgramCrashDetection(resource, file.packages[pkg.name]!.resources![i]!),
+      resource.kind === 'address' ? resource : withUndigestedFields(resource, file.packages[pkg.name]!.resources![i]!),
     );
     return { ...pkg, ...(checks && { checks }), resources };
   });

@@ -52,8 +52,7 @@ export function routingResourceCommands(what: 'route' | 'rule', text: string): P
   };
 }
 
-/** Returns the arguments of a `route` resource. A field for them would change the digest of existing files. */
+/** Returns the arguments of a `route` resource. */
 export function routeOfResource(resource: PackageResource): string | undefined {
-  const script = resource.kind === 'exec' ? resource.commands.start.at(-1)! : '';
-  return new RegExp(` route append proto ${PACKAGE_ROUTE_PROTOCOL} ([^|]+) `).exec(script)?.[1];
+  return resource.kind === 'address' ? undefined : resource.route;
 }

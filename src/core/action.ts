@@ -245,6 +245,8 @@ export type Action =
   | { kind: 'observe'; nics: string[] }
   /** Reads the speed and counters of the NICs now. The result is `links-read`. */
   | { kind: 'read-links' }
+  /** Reads the NIC's whole neighbor table. The result is `neighbors-read`. */
+  | { kind: 'read-neighbors'; nic: string }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }
   | { kind: 'answer-operator'; id: number; answer: OperatorAnswer }
   /**

@@ -66,7 +66,7 @@ export interface LocalPackageState {
   provider?: 'waiting' | 'unverified';
   /** Set while this node, as a standby, cannot ask one of the providers. */
   failsProviderTest?: true;
-  /** Whether one of the package's programs is being started or stopped. */
+  /** Whether one of the package's programs is being started or stopped, or a rate limit holds back its probes. */
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */
   isUnclean?: true;

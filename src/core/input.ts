@@ -366,6 +366,8 @@ export type Input =
   /** Reports the NIC counters, once per `poll` interval. `senders` has the results of `sample-senders`, by NIC. */
   | { kind: 'counters-read'; counters: NicCounters[]; senders?: Record<string, string[]> }
   | LinksReadInput
+  /** Answers `read-neighbors` with the entries that have a MAC address, however stale they are. */
+  | { kind: 'neighbors-read'; nic: string; neighbors: Pick<Neighbour, 'address' | 'mac'>[] }
   /**
    * Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP).
    * `hostDelayMs` is the time that a link probe has waited in the two daemons and their sockets.

@@ -121,6 +121,8 @@ export interface NicStatus {
    * means that the test failed, so the NIC's own MAC is announced instead.
    */
   macs?: { mac: string; of: 'floating' | 'net'; net?: string; use: 'wait' | 'mac' | 'plain' }[];
+  /** Set if all other nodes and the NIC's ping targets fell silent together, although it still has a link. */
+  isProbablyCutOff?: true;
 }
 
 export interface NetStatus {

@@ -16,6 +16,11 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, "fd77::2/64"] } }
 `;
 
+function withVirtualIps(text: string, count: number): string {
+  const resources = Array.from({ length: count }, (_, i) => ({ address: `10.77.0.${100 + i}` }));
+  return `${text}packages: { web: { nodes: [alpha], resources: ${JSON.stringify(resources)} } }\n`;
+}
+
 /** A configuration with one node and two networks that share a standby NIC. */
 const SHARED = `${HEAD}nets: { public: { targets: [10.77.0.254] }, lan: {} }
 nodes: { alpha: {
@@ -540,6 +545,9 @@ describe('warnings', () => {
       LONE.replace('254] }', '254], announceRate: 50 }'),
       [/announceRate: 50 announcements per second/],
     ],
+    ['as many virtual IPs as ARP inspection allows', withVirtualIps(LONE, 2), []],
+    ['more virtual IPs than that', withVirtualIps(LONE, 3), [/3 virtual IPs may make a switch with ARP inspection/]],
+    ['more virtual IPs with a rate limit', withVirtualIps(LONE.replace('254] }', '254], announceRate: 5 }'), 3), []],
   ])(
     'the configuration parser warns only about settings that are valid but risky (case: %s)',
     (_what, text, expected) => {

@@ -8,8 +8,8 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/interfaces/other-hosts.ts',
-        find: 'heardAt <= silentFrom +',
-        replace: 'heardAt === nic.hostHeardAt || heardAt <= 0 *',
+        find: 'heardAt > silentFrom',
+        replace: 'heardAt !== nic.hostHeardAt',
       },
       {
         file: 'src/core/health/interfaces/other-hosts.ts',

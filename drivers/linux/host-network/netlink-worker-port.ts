@@ -9,10 +9,13 @@ import type { Action, RunDirectoryRecord } from '../../../src/core/action.js';
 import type { Input } from '../../../src/core/input.js';
 import type { MessageFromThread, ThreadPort, MessageToThread } from '../runtime/thread-port.js';
 
-export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' | 'read-links' }>;
+export type NetlinkWorkerAction = Extract<
+  Action,
+  { kind: 'change-host' | 'persist' | 'observe' | 'read-links' | 'read-neighbors' }
+>;
 export type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 export type NetlinkWorkerInput =
-  | Extract<Input, { kind: 'started' | 'host-observed' | 'links-read' }>
+  | Extract<Input, { kind: 'started' | 'host-observed' | 'links-read' | 'neighbors-read' }>
   | HostChanged
   /** The results of the changes that `reportWithNext` has joined, in order. */
   | { kind: 'joined-results'; results: HostChanged[] };

@@ -27,6 +27,7 @@ import { type NetlinkMessage, NetlinkError } from '../netlink/message.js';
 import { NetlinkMonitor } from '../netlink/monitor.js';
 import { RtnetlinkSession } from '../netlink/session.js';
 import { LvsRealServerDetector } from './real-server.js';
+import { dumpResolvedNeighbors } from './tables.js';
 import { readBootMark, readRunDirectoryFiles, writeRunDirectoryFiles } from '../storage/run-directory.js';
 import { setThreadName } from '../native/syscalls.js';
 import { readDurableState } from '../storage/state-store.js';
@@ -154,11 +155,24 @@ export class NetlinkWorker {
         return this.#scanNow(message.nics);
       case 'read-links':
         return this.#linkReader.read();
+      case 'read-neighbors':
+        return this.#readNeighbors(message.nic);
       case 'watch-file':
         this.#realServer?.applyConfig(message.floating);
         return this.#mirror.applyConfig(message);
       case 'settle':
         return this.#post({ kind: 'settled', id: message.id });
+    }
+  }
+
+  #readNeighbors(nic: string): void {
+    const ifindex = this.#mirror.links.indexOf(nic);
+    try {
+      const neighbors = ifindex === undefined ? [] : dumpResolvedNeighbors(this.#session, ifindex);
+      this.#post({ kind: 'neighbors-read', nic, neighbors });
+    } catch (error) {
+      if (!(error instanceof NetlinkError)) throw error;
+      this.log(`cannot read the neighbor table of ${nic}: ${error.message}`);
     }
   }
 

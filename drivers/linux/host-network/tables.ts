@@ -3,7 +3,7 @@ import type { Address, Neighbour, Route } from '../../../src/core/input.js';
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from '../netlink/address.js';
 import { sampleBulkRoutes } from '../netlink/bulk-routes.js';
 import { NetlinkError } from '../netlink/message.js';
-import { decodeNeighbour, encodeNeighbourDump, RTM_GETNEIGH } from '../netlink/neighbour.js';
+import { decodeNeighbour, encodeNeighbourDump, NUD_LEARNT, NUD_PERMANENT, RTM_GETNEIGH } from '../netlink/neighbour.js';
 import { decodeRoute, encodeRouteDump, RTM_GETROUTE, type InterfaceNameLookup } from '../netlink/route.js';
 import type { RtnetlinkSession } from '../netlink/session.js';
 
@@ -71,6 +71,19 @@ export function dumpNeighbours(
     ),
   );
   return groupByIfindex(found.map(({ ifindex: at, neighbour }) => [at, neighbour]));
+}
+
+/** Returns the hosts whose MAC address the NIC has learned or was given. */
+export function dumpResolvedNeighbors(
+  session: Pick<RtnetlinkSession, 'dump' | 'filters'>,
+  ifindex: number,
+): Pick<Neighbour, 'address' | 'mac'>[] {
+  return dumpNeighbours(
+    session,
+    ifindex,
+  )(ifindex).flatMap(({ address, mac, state }) =>
+    mac !== '' && state & (NUD_LEARNT | NUD_PERMANENT) ? { address, mac } : [],
+  );
 }
 
 function emptyIfNicGone<T>(dump: () => T[]): T[] {

@@ -30,6 +30,7 @@ import type { SimulatedStateDisk } from '../host/disk.js';
 import { SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import { SimulatedClientCounter } from '../kernel/client-counter.js';
+import { reportedNeighbourState } from '../kernel/neighbours.js';
 import type { Host } from '../host/host.js';
 import { observeOtherDefaultRoutes, observeSimulatedNic } from '../kernel/observation.js';
 import { performProbeAction, runCheck, type HandshakeWatch } from './probes.js';
@@ -256,7 +257,7 @@ export class SimulatorDriver implements Driver {
       const action = actions[at] as Action | HandshakeWatch;
       // A pause before these actions would add no case, and would change the run of every known seed.
       const stopMs =
-        pauseMs === undefined || action.kind === 'watch-clients' || action.kind === 'sample-senders'
+        pauseMs === undefined || ['watch-clients', 'sample-senders', 'read-neighbors'].includes(action.kind)
           ? 0
           : pauseMs('effect');
       if (stopMs > 0) this.freezeFor(stopMs);
@@ -275,6 +276,14 @@ export class SimulatorDriver implements Driver {
         case 'sample-senders': {
           const { sampledSenders } = this.#options.host;
           if (!sampledSenders.has(action.nic)) sampledSenders.set(action.nic, new Set());
+          break;
+        }
+        case 'read-neighbors': {
+          const resolved = this.#options.host.neighbours
+            .on(action.nic)
+            .filter((it) => reportedNeighbourState(it.state));
+          const neighbors = resolved.map(({ address, mac }) => ({ address, mac }));
+          this.#deliverSoon({ kind: 'neighbors-read', nic: action.nic, neighbors });
           break;
         }
         case 'send-echo':

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { runBatonCommand } from '../../companion/console/child-command.js';
 import type { Cluster } from '../../config/cluster.js';
+import { warnAboutArpInspection } from '../../config/rules/warnings.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import { writeNewKeyFile } from '../../config/key.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
@@ -109,6 +110,7 @@ export default class Init extends GenerateConfigCommand {
     const draft = await (before === null ? this.draftNewFile(request) : this.draftRepetition(before, request));
     const cluster = parseCluster(draft.text, self.config);
     if (draft.text !== before) await assertChecksAreLocal(cluster, self.name);
+    for (const { text } of warnAboutArpInspection(cluster)) this.logToStderr(`warning: ${text}`);
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     for (const note of draft.notes) this.logToStderr(`note: ${note}`);
     const wasRunning = (await readStatus(self)) !== null;

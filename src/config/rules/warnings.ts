@@ -12,6 +12,7 @@ import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
+import { ARP_INSPECTION_RATE, countIpv4VirtualIps, fitsArpInspection } from '../../core/configured/arp-inspection.js';
 import { keepsServingWithoutTarget } from '../../core/configured/target-loss.js';
 import { findNfsWarnings } from './nfs-rules.js';
 import { warnStorageOrder } from './storage-order.js';
@@ -215,16 +216,18 @@ function floatingAddresses(cluster: Cluster): ConfigFinding[] {
   );
 }
 
-/** Warns about an announcement rate above 15 per second, at which a switch with ARP inspection disables the port. */
-function announcements(cluster: Cluster): ConfigFinding[] {
-  return cluster.nets.flatMap((net): ConfigFinding[] => {
-    if (net.routed || net.announceRate === undefined || net.announceRate <= 15) return [];
-    return [
-      {
-        path: ['nets', net.name, 'announceRate'],
-        text: `${net.announceRate} announcements per second may make a switch with ARP inspection disable the port; the usual limit is 15 per second`,
-      },
-    ];
+/** Warns about announcements at a rate at which a switch with ARP inspection disables the port. */
+export function warnAboutArpInspection(cluster: Cluster): ConfigFinding[] {
+  const risk = `may make a switch with ARP inspection disable the port; the usual limit is ${ARP_INSPECTION_RATE} per second`;
+  return cluster.nets.flatMap(({ name, routed, announceRate }): ConfigFinding[] => {
+    if (routed) return [];
+    if (announceRate !== undefined) {
+      const text = `${announceRate} announcements per second ${risk}`;
+      return announceRate > ARP_INSPECTION_RATE ? [{ path: ['nets', name, 'announceRate'], text }] : [];
+    }
+    const count = countIpv4VirtualIps(cluster, name);
+    const text = `the ARP packets for ${count} virtual IPs ${risk}. If your switches have such a limit, set announceRate: 5`;
+    return fitsArpInspection(cluster, name) ? [] : [{ path: ['nets', name], atKey: true, text }];
   });
 }
 
@@ -240,7 +243,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...checkReservedNames(cluster),
     ...warnArbiterOnClusterNode(cluster),
     ...floatingAddresses(cluster),
-    ...announcements(cluster),
+    ...warnAboutArpInspection(cluster),
     ...checkAdvertisedPrefixLengths(cluster),
     ...warnUnusedLayer2Settings(cluster),
     ...warnMacAging(cluster),

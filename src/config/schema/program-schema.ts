@@ -152,10 +152,12 @@ export function buildProgramFromConfig(
   };
 }
 
-export function withProgramCrashDetection(
+/** Adds the fields that the configuration's digest must not cover. */
+export function withUndigestedFields(
   program: PackageProgram,
-  { exec, ocf, systemd }: ProgramOfFile,
+  { exec, ocf, systemd, route }: ProgramOfFile,
 ): PackageProgram {
+  if (route !== undefined) return { ...program, route };
   const options = exec ?? ocf ?? systemd;
   if (options === undefined || program.commands.monitor === undefined) return program;
   return 'every' in options && options.every !== undefined ? program : { ...program, detectsCrash: true };

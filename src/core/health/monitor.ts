@@ -84,6 +84,7 @@ import { batchIntervalMs } from '../base/batching.js';
 export type { NicHealthVerdict } from './interfaces/nic-state.js';
 export type { HealthState } from './state.js';
 export {
+  clientAccess,
   clientLinkSince,
   hasClientFrameAfterPeer,
   hasLinkTowardTargets,
@@ -118,7 +119,7 @@ export {
   sendToPeer,
   type PeerView,
 } from './heartbeats/peer-messaging.js';
-import { handleSampledSenders } from './interfaces/other-hosts.js';
+import { handleNeighborsRead, handleSampledSenders } from './interfaces/other-hosts.js';
 export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /**
@@ -200,6 +201,9 @@ export function handleInput(context: HealthContext, input: Input): void {
       return;
     case 'links-read':
       handleLinksRead(context, input);
+      return;
+    case 'neighbors-read':
+      handleNeighborsRead(context, input);
       return;
     case 'frame-received':
       handleFrame(context, input);
@@ -332,7 +336,7 @@ function handleFrame(context: HealthContext, input: FrameInput): void {
   if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
   if (poll.node !== env.self.name) state.macs[key] = readMac(bytes, 6);
   if (poll.takesProbes) qualityOf(state).takers[poll.node] = poll.incarnation;
-  recordPeerPresence(state, poll);
+  recordPeerPresence(context, poll);
   handlePoll(context, nic, key, poll);
 }
 

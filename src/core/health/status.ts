@@ -26,6 +26,7 @@ import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
+import { isProbablyCutOff } from './targets/reach.js';
 import { isTargetAnswering, areArpOrNdpProbesFiltered } from './targets/target.js';
 import { verdictLabel } from './interfaces/verdict.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
@@ -156,6 +157,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),
     polls: { heard: 0, lost: 0, ...nic.polls },
+    ...(isProbablyCutOff(context, nic) && { isProbablyCutOff: true }),
     hears: Object.fromEntries(hears) as Record<string, Ms>,
     heardBy: Object.fromEntries(heardBy) as Record<string, Ms>,
     ...(nic.ports === null ? {} : { ports: nic.ports }),

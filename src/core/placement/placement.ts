@@ -403,12 +403,14 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
   // The start is not overdue if the package's old node cannot store the move. The package then waits for that node's
   // lease to end (rule C6b), which takes long after a restart with a grace period.
   if (sourceNode && snapshot.nodes[sourceNode]?.stores === false) return false;
-  // Allow more time while a program is starting or stopping, because it has its own timeout.
+  // Allow more time while a program is starting or stopping, because it has its own timeout, and for slow probes.
   if (snapshot.nodes[node]?.jobs[name]?.isBusy) {
     const candidate = findPackage(snapshot, name)!;
     return snapshot.lasts(
       `busy ${name}@${node}`,
-      packageStartTimeoutMs(snapshot) + maxMoveDelayFromProgramsMs(candidate),
+      packageStartTimeoutMs(snapshot) +
+        maxMoveDelayFromProgramsMs(candidate) +
+        (snapshot.maxProbeDelayMs?.(candidate) ?? 0),
     );
   }
   return snapshot.lasts(`not-running ${name}@${node}`, packageStartTimeoutMs(snapshot));

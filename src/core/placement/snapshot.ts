@@ -7,6 +7,7 @@ import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { exclusivePackages, findStorageUser, needsManualFencing } from '../membership/fencing/exclusive.js';
 import * as membership from '../membership/member.js';
 import { clientPathsByPackage } from '../health/routes/client-routes.js';
+import { maxProbeDelayMs } from '../configured/arp-inspection.js';
 import { isRoutedPackage } from '../configured/routed.js';
 import { clientNetsByPackage } from '../configured/client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
@@ -76,6 +77,7 @@ export function buildClusterSnapshot(
     ),
     reachability: context.reachability.packages,
     isRouted: (pkg) => isRoutedPackage(cluster, pkg),
+    maxProbeDelayMs: (pkg) => maxProbeDelayMs(cluster, pkg),
     clientPaths: clientPathsByPackage(cluster),
     needsManualFencing: (name, node) => needsManualFencing(cluster, name, node),
     memory: state,

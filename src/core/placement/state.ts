@@ -285,6 +285,8 @@ export interface ClusterSnapshot {
   reachability?: ReachabilityState['packages'];
   /** Returns whether a route or a provider leads clients to the package. */
   isRouted?: (pkg: Package) => boolean;
+  /** Returns by how much a rate limit can prolong the probes before the package starts. */
+  maxProbeDelayMs?: (pkg: Package) => Ms;
   /** The networks and address families through which a router leads clients to each package. */
   clientPaths?: ReadonlyMap<string, readonly ClientPath[]>;
   /** Returns whether only an operator can release the package from that node once the node is offline. */

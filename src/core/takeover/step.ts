@@ -146,6 +146,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
       return recordClaimOfOwnAddress(context, input.nic, input.bytes);
     case 'counters-read':
     case 'links-read':
+    case 'neighbors-read':
     case 'receive-overflowed':
     case 'echo-answered':
     case 'stalled':

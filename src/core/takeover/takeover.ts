@@ -37,6 +37,7 @@ import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.j
 import { findPackage } from '../base/lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
 import type { ReachabilityState } from '../reachability/state.js';
+import { countArpActions } from './announce/arp-budget.js';
 import { announceUnreachablePackages } from './announce/refresh.js';
 import { advanceProviderAddresses } from './provider/provider.js';
 import { initialProviderState, providerTargets } from './provider/state.js';
@@ -64,6 +65,7 @@ export interface TakeoverStageContext extends Pick<TakeoverContext, 'env' | 'sta
 }
 
 export function handleInput(context: TakeoverStageContext, input: Input): void {
+  countArpActions(context.state.announcer, context.out, context.now);
   if (context.reachability.announcedAt > (context.state.announcer.repeatedAt ?? NEVER))
     announceUnreachablePackages(buildStepContext(context, currentPermission(context, false)), context.reachability);
   handleInputForHost(context, input);
@@ -173,6 +175,7 @@ function mayBeIgnored(env: NodeEnvironment, state: TakeoverState, input: Input):
   switch (input.kind) {
     case 'counters-read':
     case 'links-read':
+    case 'neighbors-read':
     case 'echo-answered':
     case 'woke':
     case 'persisted':

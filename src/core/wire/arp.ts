@@ -81,8 +81,8 @@ export function arpReply(sha: string, spa: string, tha: string, tpa: string): Ui
  * Builds an Ethernet frame with an ARP probe: a request whose sender address is all zeros, so that it pollutes no cache
  * (RFC 5227 sections 1.1 and 2.1.1).
  */
-export function arpProbe(sha: string, tpa: string): Uint8Array {
-  return arpRequest(sha, UNSPECIFIED_V4, tpa);
+export function arpProbe(sha: string, tpa: string, destination?: string): Uint8Array {
+  return arpRequest(sha, UNSPECIFIED_V4, tpa, destination);
 }
 
 /** Builds a broadcast Ethernet frame with a gratuitous ARP in request form (RFC 5227 section 2.3). */

@@ -51,6 +51,8 @@ export interface NodePresence {
   isServing: boolean;
   /** Set if the node may be deaf (rule O12). Its heartbeats then stop once its neighbor entry for the peer expires. */
   receivesNothing?: true;
+  /** Set if a client network is down on the node, or if its ping targets are silent (rule O12). */
+  isCutOff?: true;
 }
 
 export interface PollFrame {

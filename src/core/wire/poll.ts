@@ -54,6 +54,7 @@ const FLAG_TAKES_PROBES = 8;
 const FLAG_NEWCOMER = 16;
 const FLAG_SERVING = 32;
 const FLAG_RECEIVES_NOTHING = 64;
+const FLAG_CUT_OFF = 128;
 
 export type PollDropReason =
   | 'poll-short'
@@ -98,7 +99,8 @@ export function encodePoll(
     (poll.takesProbes ? FLAG_TAKES_PROBES : 0) |
     (poll.presence?.isNewcomer ? FLAG_NEWCOMER : 0) |
     (poll.presence?.isServing ? FLAG_SERVING : 0) |
-    (poll.presence?.receivesNothing ? FLAG_RECEIVES_NOTHING : 0);
+    (poll.presence?.receivesNothing ? FLAG_RECEIVES_NOTHING : 0) |
+    (poll.presence?.isCutOff ? FLAG_CUT_OFF : 0);
   writer.incarnation(poll.incarnation);
   writer.number(poll.sequence, 6);
   writer.number(poll.round, 4);
@@ -258,11 +260,12 @@ function readPoll(reader: FieldReader, end: number, key: KeyId): PollFrame | Pol
     sessions: [],
     rows: [],
   };
-  if ((flags & (FLAG_NEWCOMER | FLAG_SERVING | FLAG_RECEIVES_NOTHING)) !== 0)
+  if ((flags & (FLAG_NEWCOMER | FLAG_SERVING | FLAG_RECEIVES_NOTHING | FLAG_CUT_OFF)) !== 0)
     poll.presence = {
       isNewcomer: (flags & FLAG_NEWCOMER) !== 0,
       isServing: (flags & FLAG_SERVING) !== 0,
       ...((flags & FLAG_RECEIVES_NOTHING) !== 0 && { receivesNothing: true }),
+      ...((flags & FLAG_CUT_OFF) !== 0 && { isCutOff: true }),
     };
   for (let left = reader.number(1); left > 0 && !reader.broken; left--) poll.keys.known.push(reader.keyId());
   if (poll.keys.known.length === 0) poll.keys.known.push(key);

@@ -36,6 +36,7 @@ export function suppressActionsInShadowMode(
         return isShadowRefusalEvent(action.entry) ? [] : [action];
       case 'observe':
       case 'read-links':
+      case 'read-neighbors':
       case 'answer-operator':
       case 'tell-listeners':
       case 'exit':

@@ -1,4 +1,5 @@
 /** Reads each package's record of availability from the status of one node, and maps it to the verdict that people see. */
+import { describeProbableCutOff } from './cut-off.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { AlarmName } from '../../core/reporting/cause.js';
 import { isNodeOnline } from './heard.js';
@@ -296,6 +297,8 @@ function findImpairment(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLook
     const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
     return { state: 'degraded', severity: 'critical', cause: 'address', reason };
   }
+  const cutOff = isHere ? describeProbableCutOff(status) : undefined;
+  if (cutOff) return { state: 'unknown', severity: 'critical', cause: 'network', reason: cutOff.why };
   if (isHere && lacksDefaultRoute(status, pkg)) {
     const reason = 'only clients in the same subnet can reach it, because the default route does not work';
     return { state: 'degraded', severity: 'critical', cause: 'route', reason };

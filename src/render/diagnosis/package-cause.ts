@@ -1,5 +1,6 @@
 /** Explains the verdict on a package that is not fully served: what the cause is, and what ends it. */
 import { catalogEntry } from '../alarm/catalog.js';
+import { describeProbableCutOff } from '../alarm/cut-off.js';
 import { describeAlarm } from '../alarm/describe.js';
 import { fixByRequests, hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
@@ -47,12 +48,20 @@ export function verdictFacts(pkg: PackageStatus, { state, cause, blockers }: Ser
 
 export function findPackageCause(context: PackageContext): PackageCause {
   const { status, pkg, service } = context;
+  const cutOff = describeProbableCutOff(status);
+  if (cutOff && service.state === 'unknown')
+    return { why: [cutOff.why], action: cutOff.action, covers: effectsOfCutOff(status) };
   if (status.membership?.quorum === false && pkg.state !== 'running' && service.cause !== 'address')
     return explainLostQuorum(context);
   const found = explainByAlarm(context, service.cause) ?? explainUncleanStop(context);
   if (found !== undefined) return found;
   if (service.cause === 'unreachable') return explainUnreachable(context);
   return explainPlacement(context);
+}
+
+function effectsOfCutOff({ peers }: NodeStatus): Topic[] {
+  const nodes = peers.map(({ node }): Topic => `node ${node}`);
+  return [...nodes, 'quorum', 'impaired', 'alarm no-way-out', 'alarm arbiter-unreachable'];
 }
 
 function explainByAlarm(

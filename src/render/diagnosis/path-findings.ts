@@ -5,6 +5,7 @@ import { crosses } from '../../core/health/quality/suspects.js';
 import { nodeOf } from '../../core/health/state.js';
 import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
+import { describeProbableCutOff } from '../alarm/cut-off.js';
 import { servicesSummary, serviceStates } from '../alarm/service-state.js';
 import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';
 import { abbreviateList } from '../text/words.js';
@@ -46,6 +47,8 @@ export function adviseOnSilence(status: NodeStatus, node: string): string | unde
   const faults = deadPathFaults(status).filter((fault) => silentNodesOf(fault).includes(node));
   const named = faults.find((fault) => isOwnProblem(status, fault));
   if (named) return placesToCheck(named);
+  const cutOff = describeProbableCutOff(status);
+  if (cutOff) return `${cutOff.why}. ${cutOff.action}`;
   const trunk = trunkThatSilenced(status, node);
   if (trunk) {
     const nodes = silentNodesOf(trunk);

@@ -1,4 +1,4 @@
-/** Tests on a real kernel which nodes answer, with alpha and three other nodes on one bridge. */
+/** Tests on a real kernel which nodes answer, with alpha and four other nodes on one bridge. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { DaemonStatus } from '../../../src/client/document.js';
 import { parseCluster } from '../../../src/config/parse.js';
@@ -15,8 +15,9 @@ nodes:
   beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
   gamma: { public: { primary: eth0, address: 10.77.0.3/24 } }
   delta: { public: { primary: eth0, address: 10.77.0.4/24 } }
+  epsilon: { public: { primary: eth0, address: 10.77.0.5/24 } }
 `);
-const peers = ['beta', 'gamma', 'delta'].map((node) => ({ node, health: 'lost' as const, since: 0 }));
+const peers = ['beta', 'gamma', 'delta', 'epsilon'].map((node) => ({ node, health: 'lost' as const, since: 0 }));
 const daemon = { status: { ...emptyNodeStatus, peers } } as unknown as DaemonStatus;
 
 describe.skipIf(!asRoot)('signs of life (needs root)', () => {
@@ -27,7 +28,7 @@ describe.skipIf(!asRoot)('signs of life (needs root)', () => {
     all.push(alpha, lan);
     lan.ip('link add br0 type bridge');
     lan.ip('link set br0 up');
-    const others = ['b', 'c', 'd'].map((which) => new Namespace('life', which));
+    const others = ['b', 'c', 'd', 'e'].map((which) => new Namespace('life', which));
     all.push(...others);
     for (const [i, ns] of [alpha, ...others].entries()) {
       ns.ip(`link add eth0 type veth peer name port${i} netns ${lan.name}`);
@@ -38,6 +39,10 @@ describe.skipIf(!asRoot)('signs of life (needs root)', () => {
     const gamma = others[1]!;
     gamma.run('nft', 'add table inet fw');
     gamma.run('nft', 'add chain inet fw input { type filter hook input priority 0; policy drop; }');
+    // Only broadcasts are answered for this node, as a switch with ARP suppression does for a dead host.
+    others[3]!.run('nft', 'add table netdev fw');
+    others[3]!.run('nft', 'add chain netdev fw in { type filter hook ingress device eth0 priority 0; policy drop; }');
+    others[3]!.run('nft', 'add rule netdev fw in ether daddr ff:ff:ff:ff:ff:ff accept');
     // This node answered a moment ago, so alpha's kernel still has a valid neighbor entry for it.
     alpha.run('ping', '-c1', '-W5', '10.77.0.4');
     others[2]!.ip('link set eth0 down');
@@ -46,7 +51,7 @@ describe.skipIf(!asRoot)('signs of life (needs root)', () => {
     for (const ns of all) ns.remove();
   });
 
-  test('a live node is detected by ping, a firewalled node by ARP, and a node that just went down is not detected', async () => {
+  test('a live node is detected by ping, a firewalled node by ARP, and a dead node is not, even if a switch answers for it', async () => {
     const signs = await all[0]!.call(MODULE, 'probeSilentPeers', cluster, daemon);
     expect(signs).toEqual({ beta: '10.77.0.2 answers ping', gamma: '10.77.0.3 answers ARP or neighbor discovery' });
   }, 120_000);

@@ -329,6 +329,7 @@ export class Fabric {
         return;
       // This network has no link details, and no hosts outside the cluster that could be sampled.
       case 'read-links':
+      case 'read-neighbors':
       case 'sample-senders':
         return;
       default:

@@ -66,6 +66,10 @@ export function isAliveWithoutHeartbeats(_env: NodeEnvironment, state: FakeHealt
   return state.frames === true && state.peers[node]?.health !== 'alive';
 }
 
+export function clientAccess(): 'unproven' {
+  return 'unproven';
+}
+
 export function peerReachesNoTarget(): boolean {
   return false;
 }

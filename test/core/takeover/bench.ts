@@ -356,6 +356,7 @@ export class TakeoverBench {
       case 'send-echo':
       case 'receive-path-tests':
       case 'read-links':
+      case 'read-neighbors':
       case 'ping-from':
       case 'sample-senders':
       case 'watch-clients':

@@ -190,8 +190,9 @@ export interface PeerState {
   gapFrom?: Ms;
   /** See `PeerStatus.longestGapMs`. */
   longestGapMs?: Ms;
-  /** What the peer's latest poll frame said about it. */
+  /** What the peer's latest poll frame said about it, and when that frame arrived. */
   presence?: NodePresence;
+  presenceAt?: Ms;
 }
 
 export interface ClusterKeyRotationState {

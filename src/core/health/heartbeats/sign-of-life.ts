@@ -72,9 +72,11 @@ export function setOwnPresence(state: HealthState, presence: NodePresence): void
   state.presence = presence;
 }
 
-export function recordPeerPresence({ peers }: HealthState, { node, presence }: PollFrame): void {
-  const peer = peers[node];
-  if (peer !== undefined && (presence ?? peer.presence)) peer.presence = presence ?? NO_PRESENCE;
+export function recordPeerPresence({ state, now }: HealthContextWithoutActions, { node, presence }: PollFrame): void {
+  const peer = state.peers[node];
+  if (peer === undefined || !(presence ?? peer.presence)) return;
+  peer.presence = presence ?? NO_PRESENCE;
+  peer.presenceAt = now;
 }
 
 /** Returns what the node's latest poll frame said about it. */

@@ -14,6 +14,8 @@ export interface NicEvidence {
   target: PingTargetEvidence;
   /** Whether the NIC has received a poll frame since its carrier last came up. */
   proven: boolean;
+  /** Whether the node's other NICs were out of this one's reach even before it received its last poll frame. */
+  wasApart?: boolean;
   /** Whether the NIC receives nothing, although another one receives the subnet's hosts (`other-hosts.ts`). */
   missesHosts?: boolean;
   /** Whether a whole window has passed, so that silence counts as evidence. */
@@ -67,7 +69,8 @@ export function diagnoseNic(evidence: NicEvidence, reachability: NicReachability
 function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachability): NicFinding {
   if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0))
     return 'undecided';
-  const third = missesWhatOthersReceive(evidence);
+  // The traffic of another VLAN, or beyond a failed trunk, says nothing about this NIC.
+  const third = !evidence.wasApart && missesWhatOthersReceive(evidence);
   if (reachability.heardBy.length > 0 && third) return 'deaf';
   if (reachability.heardBy.length === 0 && third && evidence.proven) return 'silent';
   if (evidence.target === 'unreachable') return 'unreachable';

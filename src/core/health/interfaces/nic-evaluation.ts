@@ -77,6 +77,7 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       hearing,
       target: pingTargetEvidence(context, net, nic),
       proven: nic.proven,
+      wasApart: wasApartFromSiblings(context, net, nic),
       missesHosts: now >= (nic.missedHost?.provenAt ?? Infinity),
       wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(env),
     };
@@ -88,6 +89,17 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
   }
   return isUnsettled;
+}
+
+/** A NIC receives a frame from one of its siblings with every poll, so this many polls without one are no random loss. */
+const APART_POLLS = 10;
+
+function wasApartFromSiblings({ env, state }: HealthContextWithoutActions, net: NetState, nic: NicState): boolean {
+  const before = nic.heardAnyAt - APART_POLLS * env.cluster.timing.pollMs;
+  const siblings = nicsWithCarrier(state, net).filter((it) => it !== nic && it.verdict.health !== 'down');
+  const isApart = ({ key, linkAt = NEVER }: NicState): boolean =>
+    Math.max(nic.hears[key]?.at ?? NEVER, linkAt, state.startedAt) < before;
+  return siblings.length > 0 && siblings.every(isApart);
 }
 
 /** Evaluates this node's only NIC on a routed network. Returns whether it is still undecided or its verdict changed. */

@@ -1,7 +1,7 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
 import type { Hold } from '../../base/avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
-import type { LagPort, Ms } from '../../input.js';
+import type { LagPort, Ms, Neighbour } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
 import type { TargetQuality } from '../targets/target-state.js';
@@ -78,6 +78,12 @@ export interface PingTargetTracker extends LossEstimate {
   /** The time and the sender address of the last ARP or NDP request. */
   requestedAt?: Ms;
   sender?: RequestSender;
+  wasBroadcast?: boolean;
+  /**
+   * It is `doubted` if the target used to answer unicast, but its latest reply was to a broadcast. That reply may have come
+   * from a switch with ARP suppression, so further ones do not count.
+   */
+  unicast?: 'answered' | 'doubted';
   /** Whether the target has answered a request from an address that no host has. */
   answersUnowned?: true;
   /** The last time at which a request was withheld although the target was answering. */
@@ -103,6 +109,14 @@ export interface PingTargetTracker extends LossEstimate {
   witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
   /** The measurement of loss and round-trip time. It is absent before the first request. */
   quality?: TargetQuality;
+}
+
+export interface KnownHosts {
+  /** The hosts from the kernel's neighbor table, in the order in which they are asked next. */
+  hosts: Pick<Neighbour, 'address' | 'mac'>[];
+  /** The number of requests since the suspicion began. It is null until the table has been read for this suspicion. */
+  asked: number | null;
+  askAt: Ms;
 }
 
 export interface NicState {
@@ -158,7 +172,9 @@ export interface NicState {
   /** The last time at which the NIC, while it missed its polls, received a frame from a host outside the cluster. */
   hostHeardAt?: Ms;
   /** Set if another NIC heard such a host while this one received nothing. From `provenAt` on, it counts as cut off. */
-  missedHost?: { heardAt: Ms; provenAt: Ms };
+  missedHost?: { heardAt: Ms; provenAt: Ms | null };
+  /** The hosts that the NIC can ask whether it works. It is present only while the NIC misses its polls. */
+  knownHosts?: KnownHosts;
   /** The times at which the NIC went down within `flapWindow`. */
   downs: Ms[];
   verdict: NicHealthVerdict;

@@ -1,22 +1,25 @@
 /**
  * Lets the other hosts of a subnet decide between two NICs that have lost each other and have no ping target. A NIC is
- * cut off if its receive counter stands still while the other one receives frames from such a host.
+ * suspected if its receive counter stands still while the other one receives frames from such a host. It is cut off if
+ * the hosts that it knows do not answer it either (`known-hosts.ts`).
  */
-import type { Ms } from '../../input.js';
-import { isLinkLocal, samePrefix } from '../../wire/ip.js';
+import type { Input, Ms } from '../../input.js';
+import { isLinkLocal } from '../../wire/ip.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
+import { bridgedNetName } from '../poller/bridged.js';
 import { packNicHealth } from '../../wire/nic-report.js';
 import { isPeerNetUp } from './nic-index.js';
-import { bridgedNetName } from '../poller/bridged.js';
 import { updatePollDeadlineForNet } from '../poller/poll-schedule.js';
 import { startFullPollingOnSuspicion } from '../poller/poller.js';
 import { pollGraceMs } from '../poller/window.js';
 import { NEVER, nicsWithCarrier, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { hasAnsweringPingTarget } from '../targets/target.js';
 import { counterLagMs, hasCountedFrameAfter } from './counter.js';
+import { askKnownHosts, hasAskedEnough, otherHostFilter, rememberHosts } from './known-hosts.js';
 import type { NetState, NicState } from './nic-state.js';
 
-/** A NIC that received frames after its polls had stopped was not their cause, and may only have quiet clients. */
-const SECOND_FAULT_SILENT_MS: Ms = 30_000;
+/** A NIC that was suspected in vain has quiet clients, and need not ask them again at once. */
+const PAUSE_AFTER_ANSWER_MS: Ms = 3000;
 
 /** Returns whether the NIC has a link, but receives neither poll frames nor replies from a ping target. */
 function isAlone({ env, now }: HealthContextWithoutActions, nic: NicState): boolean {
@@ -33,7 +36,7 @@ function mayBeBlamed({ env }: HealthContextWithoutActions, { nic, verdict }: Nic
 /** Asks the driver for the senders of the NIC's frames, if they could decide anything. */
 export function sampleSendersIfUseful(context: HealthContext, nic: NicState): void {
   const { state, out } = context;
-  if (!isAlone(context, nic)) return;
+  if (!isAlone(context, nic)) return void (nic.knownHosts && delete nic.knownHosts);
   const net = state.nets[nic.net]!;
   // Unless one of the two NICs has received poll frames, the network may simply drop them.
   const isolated = packNicHealth('up', 'isolated');
@@ -45,6 +48,20 @@ export function sampleSendersIfUseful(context: HealthContext, nic: NicState): vo
   const mayJudgeSibling = nicsWithCarrier(state, net).some((it) => it !== nic && it.proven && mayBeBlamed(context, it));
   if (mayJudgePeer || mayJudgeSibling || nic.missedHost !== undefined)
     out.push({ kind: 'sample-senders', nic: nic.nic });
+  // The table is read early too, because the kernel forgets the hosts that it fails to reach through a dead port.
+  if (nic.knownHosts === undefined && mayBeBlamed(context, nic)) {
+    nic.knownHosts = { hosts: [], asked: null, askAt: NEVER };
+    out.push({ kind: 'read-neighbors', nic: nic.nic });
+  }
+}
+
+export function handleNeighborsRead(context: HealthContext, input: Input & { kind: 'neighbors-read' }): void {
+  const nic = context.state.nics[input.nic];
+  if (nic?.knownHosts === undefined) return;
+  rememberHosts(context, nic, nic.knownHosts, input.neighbors);
+  if (nic.missedHost === undefined) return;
+  nic.knownHosts.asked ??= 0;
+  reviewSuspicion(context, context.state.nets[nic.net]!, nic);
 }
 
 /** Evaluates a reading of the counters, together with the senders that were sampled since the previous one. */
@@ -53,32 +70,13 @@ export function handleSampledSenders(context: HealthContext, senders: Record<str
   for (const name in state.nics) {
     const nic = state.nics[name]!;
     const net = state.nets[nic.net]!;
-    if (senders?.[name] && isAlone(context, nic) && includesOtherHost(context, net, senders[name])) {
+    if (senders?.[name]?.length && isAlone(context, nic) && senders[name].some(otherHostFilter(context, net))) {
       nic.hostHeardAt = now;
       recordHostHeardElsewhere(context, net, now);
     }
     if (nic.missedHost !== undefined) reviewSuspicion(context, net, nic);
     sampleSendersIfUseful(context, nic);
   }
-}
-
-/** Link-local addresses do not count, because a switch has one too. */
-function includesOtherHost({ env }: HealthContextWithoutActions, net: NetState, senders: string[]): boolean {
-  const { nodes, packages } = env.cluster;
-  const isHere = (part: { net: string }): boolean => bridgedNetName(env, part.net) === net.name;
-  const own = [
-    ...nodes.flatMap(({ nets }) => nets.filter(isHere).flatMap(({ addresses }) => addresses)),
-    ...packages.flatMap((pkg) =>
-      pkg.resources.flatMap((it) => (it.kind === 'address' && isHere(it) ? it.address : [])),
-    ),
-    ...net.nics.flatMap((nic) => env.host[nic]?.addresses.map((it) => ({ ...it, address: it.local })) ?? []),
-  ];
-  return senders.some(
-    (sender) =>
-      !isLinkLocal(sender) &&
-      own.every(({ address }) => address !== sender) &&
-      own.some(({ address, prefixLength }) => samePrefix(address, sender, prefixLength)),
-  );
 }
 
 /** Returns when the NIC heard another host, if that is news for the peers. */
@@ -90,16 +88,11 @@ export function recentHostHeardAt(context: HealthContextWithoutActions, nic: Nic
 
 /** Suspects the local NICs that had fallen silent when another NIC heard a host. */
 export function recordHostHeardElsewhere(context: HealthContextWithoutActions, net: NetState, heardAt: Ms): void {
-  const { env, state } = context;
-  const { pollMs } = env.cluster.timing;
+  const { state } = context;
   for (const nic of nicsWithCarrier(state, net)) {
     if (nic.missedHost !== undefined || !isAlone(context, nic) || !mayBeBlamed(context, nic)) continue;
-    const isSecondFault = hasCountedFrameAfter(nic, nic.heardAnyAt + pollMs, pollMs);
     const silentFrom = Math.max(nic.movedAt, nic.hostHeardAt ?? NEVER, nic.linkAt ?? NEVER, state.startedAt);
-    if (heardAt <= silentFrom + (isSecondFault ? SECOND_FAULT_SILENT_MS : 0)) continue;
-    // If the whole network has just recovered, the next poll frame and counter reading will show it.
-    const provenAt = heardAt + pollMs + pollGraceMs(env) + counterLagMs(nic);
-    nic.missedHost = { heardAt, provenAt };
+    if (heardAt > silentFrom) nic.missedHost = { heardAt, provenAt: null };
   }
 }
 
@@ -118,11 +111,39 @@ function isRefuted(context: HealthContextWithoutActions, nic: NicState): boolean
   return nic.movedAt > heardAt && !isReplaced;
 }
 
+/**
+ * Returns whether the NIC may be marked down although it knows no host to ask. That only keeps packages from coming, so it
+ * must have nothing that could move away. Frames that arrived after its polls had stopped show that it was not their cause.
+ */
+function isIdleAndSilent({ env }: HealthContextWithoutActions, net: NetState, nic: NicState): boolean {
+  const { pollMs } = env.cluster.timing;
+  const isInUse = Object.entries(clientNetsByPackage(env.cluster)).some(
+    ([name, nets]) => env.jobs[name]?.state !== 'halted' && nets.some((it) => bridgedNetName(env, it) === net.name),
+  );
+  return !isInUse && net.nics.length === 1 && !hasCountedFrameAfter(nic, nic.heardAnyAt + pollMs, pollMs);
+}
+
+/** Asks the known hosts, also after the verdict, so that an answer can end it. The last answer gets time to be counted. */
+function seekProof(context: HealthContext, net: NetState, nic: NicState): void {
+  const { env, now, out } = context;
+  const known = nic.knownHosts;
+  if (known === undefined || now < known.askAt) return;
+  if (known.asked === null) return void out.push({ kind: 'read-neighbors', nic: nic.nic });
+  askKnownHosts(context, nic, known);
+  if (known.hosts.length > 0 ? hasAskedEnough(known) : isIdleAndSilent(context, net, nic))
+    nic.missedHost!.provenAt ??= now + env.cluster.timing.pollMs + pollGraceMs(env) + counterLagMs(nic);
+}
+
 /** Verdicts change only during full polling, so this keeps it on until the verdict agrees with the evidence. */
 function reviewSuspicion(context: HealthContext, net: NetState, nic: NicState): void {
   const isCleared = isRefuted(context, nic);
-  if (isCleared) delete nic.missedHost;
-  if (isCleared !== (nic.verdict.health === 'down')) return;
+  if (isCleared) {
+    delete nic.missedHost;
+    if (nic.knownHosts?.asked != null)
+      Object.assign(nic.knownHosts, { asked: null, askAt: context.now + PAUSE_AFTER_ANSWER_MS });
+  } else seekProof(context, net, nic);
+  const isDown = nic.verdict.health === 'down';
+  if (isCleared ? !isDown : isDown || nic.missedHost!.provenAt === null) return;
   startFullPollingOnSuspicion(context, net, isCleared ? 'heard-again' : 'missed', { nic: nic.key });
   updatePollDeadlineForNet(context.state, net);
 }

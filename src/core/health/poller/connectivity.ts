@@ -100,6 +100,20 @@ export function storePeerConnectivityRows(
 }
 
 /**
+ * Forgets what a peer's poll frames have stopped saying, for example about a NIC that was unplugged. Reports age against
+ * the peer's newest message, so the last word of a silent peer remains.
+ */
+export function expirePeerReports({ env, state }: HealthContextWithoutActions, net: NetState): void {
+  const isExpired = (node: string, at: Ms): boolean =>
+    (state.sessions[node]?.wordAt ?? NEVER) - at > TURNS_MAX * env.cluster.timing.pollMs;
+  for (const { node, key } of net.members) {
+    const [report, peer] = [net.reports[key], state.peers[node]];
+    if (report !== undefined && isExpired(node, report.at)) delete net.reports[key];
+    if (peer?.presence !== undefined && isExpired(node, peer.presenceAt ?? NEVER)) delete peer.presence;
+  }
+}
+
+/**
  * Returns the older entries about the NICs that the new row does not list. Each NIC thus appears only once, so the
  * report cannot grow without bound.
  */

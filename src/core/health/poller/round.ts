@@ -7,6 +7,7 @@
 import type { Ms } from '../../input.js';
 import { bridgedNetConfig } from './bridged.js';
 import { updateCablingAlarms } from './cabling.js';
+import { expirePeerReports } from './connectivity.js';
 import { collectOverduePolls, type MissedPoll } from './expectation.js';
 import { expireNicFlapHoldDown } from '../interfaces/flap.js';
 import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet, evaluateRoutedNic } from '../interfaces/nic-evaluation.js';
@@ -134,11 +135,12 @@ function wakeFull(context: HealthContext, net: NetState): void {
 }
 
 /**
- * Ends the up delays of recovered NICs, and the failback hold-downs of flapping NICs, once they have expired. It is
- * called on every poll.
+ * Ends the up delays of recovered NICs, the failback hold-downs of flapping NICs and the peers' reports, once they have
+ * expired. It is called on every poll.
  */
 function expireDelaysAndHolds(context: HealthContext, net: NetState): void {
   const { state } = context;
+  expirePeerReports(context, net);
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.downs.length > 0) expireNicFlapHoldDown(context, nic);

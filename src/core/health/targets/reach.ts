@@ -9,7 +9,7 @@ import { hasCountedFrameAfter, hasRxCounterMoved } from '../interfaces/counter.j
 import type { NicState } from '../interfaces/nic-state.js';
 import { lastFrameAt } from '../heartbeats/sign-of-life.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from '../state.js';
-import { hasAnsweringPingTarget } from './target.js';
+import { hasAnsweringPingTarget, lastKnownAnswerAt, pingTargetState } from './target.js';
 import { isNetUp } from '../heartbeats/peer-messaging.js';
 
 /**
@@ -31,6 +31,20 @@ export function missesWorkingTarget(env: NodeEnvironment, { nics }: HealthState,
   );
 }
 
+/**
+ * Returns whether every peer and every ping target fell silent at the same moment, and the NIC was one way to them. One
+ * fault near this node explains that better than several faults elsewhere.
+ */
+export function isProbablyCutOff({ env, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
+  const { pollMs, heartbeatMs } = env.cluster.timing;
+  const peers = Object.values(state.peers).filter(({ health }) => health !== 'left' && health !== 'unheard');
+  if (nic.link !== 'up' || peers.length === 0 || peers.some(({ health }) => health !== 'lost')) return false;
+  if (reachesPingTarget(env, state, now) !== false) return false;
+  const heardAt = Math.max(...peers.map((it) => Math.max(it.heardAt, lastFrameAt(state, it.node))));
+  const answeredAt = Math.max(...Object.values(nic.targets).map(lastKnownAnswerAt));
+  return Math.abs(heardAt - answeredAt) <= 3 * Math.max(pollMs, heartbeatMs);
+}
+
 /** Returns whether any ping target has replied after that time. */
 export function hasTargetRepliedSince({ nics }: HealthState, since: Ms): boolean {
   return Object.values(nics).some(({ targets }) => Object.values(targets).some(({ answeredAt }) => answeredAt > since));
@@ -47,6 +61,28 @@ export function hasLinkTowardTargets(env: NodeEnvironment, { nics }: HealthState
 const allClientNets = memoizeByObject(
   (cluster: Cluster) => new Set(Object.values(clientNetsByPackage(cluster)).flat()),
 );
+
+/**
+ * Rule O12: returns whether this node is proven to be cut off from its clients, or to be connected to them, or neither.
+ * A network counts only if every node has it, because no other node could serve it instead.
+ */
+export function clientAccess(context: HealthContextWithoutActions): 'cut-off' | 'connected' | 'unproven' {
+  const { env, state, now } = context;
+  const shared = env.self.nets.filter(({ net }) => sharedClientNets(env.cluster).has(net));
+  if (shared.some(({ net }) => isNetUp(env, state, env.self.name, net) === false)) return 'cut-off';
+  if (reachesPingTarget(env, state, now) === false) {
+    const isSilent = (nic: NicState): boolean =>
+      nic.link === 'up' && pingTargetState(context, state.nets[nic.net]!, nic) === 'silent';
+    return Object.values(state.nics).some(isSilent) ? 'cut-off' : 'unproven';
+  }
+  const isUp = (nic: string): boolean => state.nics[nic]!.verdict.health === 'up';
+  return shared.every(({ primary, standby }) => isUp(primary) || standby.some(isUp)) ? 'connected' : 'unproven';
+}
+
+const sharedClientNets = memoizeByObject((cluster: Cluster) => {
+  const isShared = (name: string): boolean => cluster.nodes.every(({ nets }) => nets.some(({ net }) => net === name));
+  return new Set([...allClientNets(cluster)].filter(isShared));
+});
 
 /** Returns the NICs with a link on which clients can arrive. Any NIC counts if no package names a network of this node. */
 function linkedClientNics(env: NodeEnvironment, { nics }: HealthState): NicState[] {

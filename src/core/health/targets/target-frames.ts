@@ -27,9 +27,16 @@ function linkLocalOf(cluster: Cluster, observed: NicObservation): string | undef
 /**
  * Builds an ARP probe or neighbor solicitation for an address that the cluster has or is about to add. It reveals none of
  * this node's addresses, except the NIC's IPv6 link-local address. It must not be used for a neighbor's address.
+ * With `mac`, the probe goes to that host alone.
  */
-export function buildAddressProbeFrame(cluster: Cluster, observed: NicObservation, address: string): Uint8Array {
-  if (ipFamily(address) === 4) return arpProbe(observed.mac, address);
+export function buildAddressProbeFrame(
+  cluster: Cluster,
+  observed: NicObservation,
+  address: string,
+  mac?: string,
+): Uint8Array {
+  if (ipFamily(address) === 4) return arpProbe(observed.mac, address, mac);
+  if (mac !== undefined) return buildTargetSolicitation(cluster, observed, address, mac);
   const source = linkLocalOf(cluster, observed);
   return source === undefined
     ? neighborProbeFrame(observed.mac, address)

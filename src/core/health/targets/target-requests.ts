@@ -159,8 +159,15 @@ function updateRole({ env, now }: HealthContext, net: NetState, { nic, observed,
   if (byProbe === target.byProbe) return;
   // When a NIC loses its address, a target that was already silent continues to count as silent.
   if (byProbe)
-    target.owesProbes = target.answeredAt !== NEVER && (net.probesPass || !isTargetAnswering(env, target, now));
-  else delete target.isDormant;
+    target.owesProbes =
+      target.answeredAt === NEVER
+        ? nic.verdict.reason === 'unreachable'
+        : net.probesPass || !isTargetAnswering(env, target, now);
+  else if (target.isDormant) {
+    // The new holder pings at the full rate, but the target's last answer is too old to count.
+    delete target.isDormant;
+    target.isOutdated = true;
+  }
   target.byProbe = byProbe;
   delete target.isResolved;
   delete target.resolvingSince;
@@ -331,7 +338,9 @@ function macOf({ state }: HealthContext, { nic, address }: Path): string | undef
 
 /** Returns the destination of a request, or undefined for a broadcast, which finds a target whose MAC address has changed. */
 function destinationOf(context: HealthContext, path: Path): string | undefined {
-  return path.target.missed >= 2 || path.target.isDormant ? undefined : macOf(context, path);
+  const { missed, isDormant, unicast, wasBroadcast } = path.target;
+  const isBroadcast = unicast === 'doubted' ? isDormant && !wasBroadcast : missed >= 2 || isDormant;
+  return isBroadcast ? undefined : macOf(context, path);
 }
 
 /** Returns whether the rate limit applies. A unicast solicitation is no more of a burden than a ping. */
@@ -355,17 +364,18 @@ function sendRequest(context: HealthContext, path: Path, pace: RequestPace, { is
   const { nic, observed, address, target } = path;
   if ((pace === 'idle' || isLimited(context, path)) && !admitRequest(nic, pace, now)) return;
   let bytes: Uint8Array;
+  let destination = destinationOf(context, path);
   if (ipFamily(address) === 6) {
     target.sender = 'own';
-    bytes = buildTargetSolicitation(context.env.cluster, observed, address, destinationOf(context, path));
+    bytes = buildTargetSolicitation(context.env.cluster, observed, address, destination);
   } else {
     const from = isAddressProven ? ({ sender: 'none', address: UNSPECIFIED_V4 } as const) : chooseSender(context, path);
-    const isUnicast = from.sender === 'borrowed' || pace === 'repair';
-    const destination = isUnicast ? macOf(context, path) : destinationOf(context, path);
+    if (from.sender === 'borrowed' || pace === 'repair') destination = macOf(context, path);
     target.sender = from.sender;
     bytes = arpRequest(observed.mac, from.address, address, destination);
   }
   target.askedAt = target.requestedAt = now;
+  target.wasBroadcast = destination === undefined;
   recordWitnessRequest(context, nic, target, 'probe');
   openTargetRequest(target, 'probe', now);
   out.push({

@@ -58,6 +58,8 @@ export function recordTargetReply(
   target.missed = 0;
   delete target.isDormant;
   delete target.isOutdated;
+  if (to === 'echo' || !target.wasBroadcast) target.unicast = 'answered';
+  else if (target.unicast !== undefined) target.unicast = 'doubted';
   if (to === 'echo') recordEchoReply(target);
   else if (target.sender === 'unowned') target.answersUnowned = true;
   else if (target.byProbe && target.sender !== 'borrowed') target.owesProbes = state.nets[nic.net]!.probesPass = true;
@@ -92,7 +94,10 @@ export function readTargetReply(
   if (claim === null || !(claim.address in nic.targets)) return null;
   // Any other frame proves only that the inbound direction works.
   const isAnswer = claim.isReply && frame.destination === env.host[nic.nic]?.mac;
-  if (isAnswer || net.targetMacs === undefined) (net.targetMacs ??= {})[claim.address] = claim.mac ?? frame.source;
+  const { unicast, wasBroadcast } = nic.targets[claim.address]!;
+  const mac = claim.mac ?? frame.source;
+  if (unicast === 'doubted' && wasBroadcast && net.targetMacs?.[claim.address] === mac) return null;
+  if (isAnswer || net.targetMacs === undefined) (net.targetMacs ??= {})[claim.address] = mac;
   return isAnswer ? claim.address : null;
 }
 

@@ -7,6 +7,7 @@
  */
 import { keepsServingWithoutTarget } from '../../configured/target-loss.js';
 import {
+  clientAccess,
   hasClientFrameAfterPeer,
   isAliveWithoutHeartbeats,
   peerPresence,
@@ -24,7 +25,8 @@ const TARGET_STEADY_MS: Ms = 2000;
 export const HEARTBEAT_LAG_TIMEOUTS = 1.5;
 
 /** Updates this node's degree of isolation, which its heartbeats report. */
-export function updateIsolation({ env, state, now }: MembershipContextWithoutActions, health: HealthState): void {
+export function updateIsolation(context: MembershipContextWithoutActions, health: HealthState): void {
+  const { env, state, now } = context;
   const [name = ''] = otherNodeNames(env);
   const peer = state.peers[name];
   if (state.kind !== 'solo' || peer === undefined || !keepsServingWithoutTarget(env.cluster)) {
@@ -54,7 +56,25 @@ export function updateIsolation({ env, state, now }: MembershipContextWithoutAct
   const mayPeerBeDeaf = hearsPeer
     ? peer.healthFlags.isolation === ISOLATION.noFrames
     : peerPresence(health, name).receivesNothing;
-  if (mayPeerBeDeaf || (isTargetSteady && peerReachesNoTarget(health, name))) own.peerCutOffAt = now;
+  const isSteady = isTargetSteady || !reachesTarget;
+  if (
+    mayPeerBeDeaf ||
+    (isTargetSteady && peerReachesNoTarget(health, name)) ||
+    (isSteady && isOnlyPeerCutOff(context, health))
+  )
+    own.peerCutOffAt = now;
+}
+
+/** Returns whether the peer's poll frames, on any network, say that it is cut off, while this node is connected. */
+function isOnlyPeerCutOff({ env, now }: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { isCutOff } = peerPresence(health, otherNodeNames(env)[0] ?? '');
+  return isCutOff === true && clientAccess({ env, state: health, now }) === 'connected';
+}
+
+/** Rule O12: returns whether this node is cut off, while the peer's poll frames say that it serves and is not. */
+export function isReplacedWhileCutOff({ env, now }: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { isServing, isCutOff } = peerPresence(health, otherNodeNames(env)[0] ?? '');
+  return isServing && !isCutOff && clientAccess({ env, state: health, now }) === 'cut-off';
 }
 
 /** Rule O12: returns which node has been more isolated, or null if this rule does not decide. */
@@ -68,8 +88,10 @@ export function moreIsolatedNode({ state }: MembershipContextWithoutActions, nod
  * Returns whether the peer's reports show that it is cut off from the clients. A coordinator goes on assuming so until
  * the peer, once repaired, has had the time to hear it.
  */
-export function isPeerCutOff({ env, state, now }: MembershipContextWithoutActions, health: HealthState): boolean {
-  if (state.isolation === undefined) return peerReachesNoTarget(health, otherNodeNames(env)[0] ?? '');
+export function isPeerCutOff(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { env, state, now } = context;
+  if (state.isolation === undefined)
+    return peerReachesNoTarget(health, otherNodeNames(env)[0] ?? '') || isOnlyPeerCutOff(context, health);
   const timeouts = state.election.role === 'coordinator' ? HEARTBEAT_LAG_TIMEOUTS : 0;
   return now - (state.isolation.peerCutOffAt ?? NEVER) <= timeouts * env.cluster.timing.nodeTimeoutMs;
 }

@@ -4,7 +4,7 @@
  * Such a newcomer leads alone under a new term, which would win the reunion. A term cannot be lowered, so the newcomer
  * only reports what it is, and the node that was already serving moves to a still higher term.
  */
-import { peerPresence, setOwnPresence } from '../../health/monitor.js';
+import { clientAccess, peerPresence, setOwnPresence } from '../../health/monitor.js';
 import type { HealthState } from '../../health/state.js';
 import type { Ms } from '../../input.js';
 import { ISOLATION } from '../../wire/health-flags.js';
@@ -26,12 +26,13 @@ export function isServing({ env, state }: MembershipContextWithoutActions): bool
  * the peer is not enough, because the peer may not have received this node's report yet.
  */
 export function updateNewcomerStatus(context: MembershipContext, health: HealthState): void {
-  const { env, state } = context;
+  const { env, state, now } = context;
   if (state.peers[otherNodeNames(env)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
   setOwnPresence(health, {
     isNewcomer: state.newcomer !== undefined,
     isServing: isServing(context),
     ...(state.isolation?.degree === ISOLATION.noFrames && { receivesNothing: true }),
+    ...(clientAccess({ env, state: health, now }) === 'cut-off' && { isCutOff: true }),
   });
 }
 

@@ -15,7 +15,7 @@ import { compareVersions, type ClusterState } from '../replication/cluster-state
 import { updateDurableRecord, isRecordOnDisk } from '../replication/durable.js';
 import { fenceRaceDelayMs } from '../fencing/fence.js';
 import { initialClusterState } from '../elections/formation.js';
-import { isPeerCutOff, moreIsolatedNode } from './isolation.js';
+import { isPeerCutOff, isReplacedWhileCutOff, moreIsolatedNode } from './isolation.js';
 import { currentLeaseEnd } from '../leases/lease.js';
 import { isAwaitingReturningPeer, isListeningForPeer, mayBeCutOff, peerOf, updateLastNode } from './last-node.js';
 import { isServing, mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
@@ -169,6 +169,7 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   // If each node has a package that only it can run, one of those stays down, which is better than serving a shared
   // package twice. Without shared packages, both nodes may serve.
   if (mine && !packages.some((it) => it.nodes.length > 1)) return false;
+  if (isReplacedWhileCutOff(context, health)) return true;
   const newcomer = yieldingNewcomer(context, health);
   if (newcomer !== null) return newcomer === 'self';
   const isPeerServing = peerPresence(health, name).isServing;

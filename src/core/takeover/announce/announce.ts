@@ -7,6 +7,7 @@
  * an older one, so the last announcement on the wire always comes from the current owner. If the network limits the
  * announcement rate, first rounds go before repeats, and the longest-waiting burst goes first.
  */
+import { fitsArpInspection } from '../../configured/arp-inspection.js';
 import { isRoutedNet, pingTargetsOf } from '../../configured/routed.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { Action } from '../../action.js';
@@ -16,6 +17,7 @@ import { ipFamily } from '../../wire/ip.js';
 import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
+import { arpFramesAllowedAt, countArpFrames } from './arp-budget.js';
 import { burstKey, BurstScheduler } from './burst-order.js';
 import type { AnnouncerState, AnnouncementBurst, AnnouncementBursts } from './state.js';
 
@@ -99,7 +101,7 @@ export function lastAnnouncedAt(state: AnnouncerState, net: string, address: str
 /** Returns the time at which `sendDueAnnouncements` next has a frame to send, or Infinity if there is none. */
 export function announceDeadline(env: NodeEnvironment, state: AnnouncerState): Ms {
   const restUntil = state.restUntil ?? -Infinity;
-  return orderOf(state.bursts).deadline((net) => Math.max(allowedAt(env, state, net), restUntil));
+  return orderOf(state.bursts).deadline((burst) => Math.max(allowedAt(env, state, burst), restUntil));
 }
 
 /**
@@ -116,9 +118,9 @@ export function sendDueAnnouncements(
 ): void {
   if (now < (state.restUntil ?? -Infinity)) return;
   const order = orderOf(state.bursts);
-  const netAllowsFrame = (net: string): boolean => allowedAt(env, state, net) <= now;
+  const isAllowed = (burst: AnnouncementBurst): boolean => allowedAt(env, state, burst) <= now;
   for (let sent = 0; ;) {
-    const burst = order.popNextDue(now, netAllowsFrame);
+    const burst = order.popNextDue(now, isAllowed);
     if (burst === undefined) return;
     if (sent === FRAMES_AT_ONCE) {
       state.restUntil = now + PAUSE_BETWEEN;
@@ -142,6 +144,7 @@ export function sendDueAnnouncements(
       out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
       sent++;
       countSent(env, state, burst.net, now);
+      if (ipFamily(burst.address) === 4) countArpFrames(state, burst.nic, now);
       state.lastAt[burstKey(burst.net, burst.address)] = now;
       if (advance(state, burst, now, targets.length)) order.add(burst);
     }
@@ -197,11 +200,17 @@ function limitOf(env: NodeEnvironment, net: string): { frames: number; windowMs:
   return { frames, windowMs: (frames / rate) * 1000 };
 }
 
+/** Repeats also wait for room below the limit of ARP inspection, unless the first announcements alone may exceed it. */
+function allowedAt(env: NodeEnvironment, state: AnnouncerState, { net, nic, address, round }: AnnouncementBurst): Ms {
+  const isSpaced = round > 0 && fitsArpInspection(env.cluster, net) && ipFamily(address) === 4;
+  return Math.max(rateAllowsAt(env, state, net), isSpaced ? arpFramesAllowedAt(state, nic) : -Infinity);
+}
+
 /**
  * Returns the earliest time at which the network's rate limit allows the next frame. Both ARP forms count, because a
  * switch with ARP inspection counts all frames per second.
  */
-function allowedAt(env: NodeEnvironment, state: AnnouncerState, net: string): Ms {
+function rateAllowsAt(env: NodeEnvironment, state: AnnouncerState, net: string): Ms {
   const limit = limitOf(env, net);
   const sentAt = state.sentAt[net];
   if (limit === null || sentAt === undefined || sentAt.length < limit.frames) return -Infinity;

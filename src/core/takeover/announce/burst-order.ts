@@ -98,28 +98,28 @@ export class BurstScheduler {
   }
 
   /**
-   * Removes and returns the burst whose frame is next, among the networks that allow a frame now. The caller must add
+   * Removes and returns the burst whose frame is next, among those whose rate limits allow a frame now. The caller must add
    * it again if it has more frames.
    */
-  popNextDue(now: Ms, netAllowsFrame: (net: string) => boolean): AnnouncementBurst | undefined {
+  popNextDue(now: Ms, isAllowed: (burst: AnnouncementBurst) => boolean): AnnouncementBurst | undefined {
     let next: NetQueues | undefined;
     for (const queues of this.#queuesByNet) {
       const first = this.#firstDue(queues, now);
-      if (first === undefined || !netAllowsFrame(queues.net)) continue;
+      if (first === undefined || !isAllowed(first)) continue;
       if (next === undefined || isSentBefore(first, next.due.first!)) next = queues;
     }
     return next?.due.pop();
   }
 
   /**
-   * Returns the time at which the first frame can be sent, given that its network allows frames from `opensAt` on.
+   * Returns the time at which the first frame can be sent, given that the rate limits allow it from `opensAt` on.
    * Returns Infinity if there is none.
    */
-  deadline(opensAt: (net: string) => Ms): Ms {
+  deadline(opensAt: (burst: AnnouncementBurst) => Ms): Ms {
     let at = Infinity;
-    for (const { net, due, later } of this.#queuesByNet) {
+    for (const { due, later } of this.#queuesByNet) {
       const first = this.#peekActive(due) ?? this.#peekActive(later);
-      if (first !== undefined) at = Math.min(at, Math.max(first.dueAt, opensAt(net)));
+      if (first !== undefined) at = Math.min(at, Math.max(first.dueAt, opensAt(first)));
     }
     return at;
   }

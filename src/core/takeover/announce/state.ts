@@ -34,6 +34,8 @@ export interface AnnouncerState {
    * allows per second.
    */
   sentAt: Record<string, Ms[]>;
+  /** For each NIC, the send times of the latest ARP frames of any kind. */
+  arpSentAt?: Record<string, Ms[]>;
   /** The time of the last frame for each network and address. */
   lastAt: Record<string, Ms>;
   order: number;

@@ -22,6 +22,9 @@ import { macOfInterface } from '../mac/macvlan.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
 import { activeNicForNet, findNetConfig } from '../own-nets.js';
 import { startAnnouncementBurst, announceOnce } from './announce.js';
+import { fitsArpInspection } from '../../configured/arp-inspection.js';
+import { ipFamily } from '../../wire/ip.js';
+import { arpFramesAllowedAt, countArpFrames } from './arp-budget.js';
 import { defendAddress } from './address-conflict.js';
 import type { AnnouncementVerificationRound, UnconfirmedAddress, AnnouncementVerificationState } from './state.js';
 
@@ -106,10 +109,23 @@ function requestProbes(context: TakeoverContext, net: string): void {
   const addresses = due
     .slice(0, Math.max(1, Math.min(PROBE_ADDRESSES_MAX, Math.floor(rate))))
     .map(([address]) => address);
+  // ARP inspection also counts the kernel's replies to the probes, and the two announcements that are about to be sent.
+  const nic = activeNicForNet(context, net)!;
+  const count = addresses.filter((address) => ipFamily(address) === 4).length;
+  const replies = asked.length * count;
+  const isSpaced = count > 0 && due[0]![1].tries === 0 && fitsArpInspection(env.cluster, net);
+  const roomAt = isSpaced ? arpFramesAllowedAt(state.announcer, nic, replies + 2 * count) : now;
+  if (roomAt > now) {
+    for (const [, each] of due) each.askAt = roomAt;
+    return;
+  }
+  countArpFrames(state.announcer, nic, now, replies);
   verification.token = (verification.token + 1) % 2 ** 32;
   const { token } = verification;
   const withinMs = rate === Infinity ? ANSWER_WITHIN : Math.max(ANSWER_WITHIN, (addresses.length / rate) * 1000);
   verification.rounds[net] = { token, until: now + withinMs, waiting: addresses };
+  if (limit !== undefined)
+    for (const [, each] of due.slice(addresses.length)) each.askAt = now + (1000 * addresses.length) / rate;
   for (const address of addresses) {
     const each = verification.unconfirmed[address];
     if (each) each.tries++;

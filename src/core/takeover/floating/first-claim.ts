@@ -7,16 +7,19 @@
  *   on this host      leave the address alone and ungated ──it gets a lifetime──▶ adopt it in place
  *                                                         └─it is removed───────▶ probe
  *
- * `baton cutover` gives the address a lifetime once it has ended keepalived.
+ * A switch with ARP suppression answers broadcast probes even for a dead host, but forwards unicast ones. After an answer,
+ * the probes therefore go to the MAC address that answered. `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
 import type { DecisionInputs } from '../../base/equality.js';
 import { findPackage } from '../../base/lookup.js';
+import { ARP_FRAMES_PER_START, countIpv4VirtualIps, fitsArpInspection } from '../../configured/arp-inspection.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address, Ms } from '../../input.js';
 import type { OperatorRequest } from '../../request.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import { arpFramesAllowedAt, countArpFrames } from '../announce/arp-budget.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
 import { isOtherOwnMac, isOwnMac } from '../claim.js';
 import type { TakeoverContext } from '../context.js';
@@ -37,8 +40,10 @@ const SILENT_ROUNDS = 3;
 /** The other nodes begin to probe only when the package's own node should have started it. */
 const STANDBY_DELAY_MS: Ms = 500;
 /** A host that has answered is probed less often, and must be silent for longer. */
-const WATCH_INTERVAL_MS: Ms = 250;
-const SILENT_ROUNDS_AFTER_ANSWER = 4;
+const WATCH_INTERVAL_MS: Ms = 200;
+const SILENT_ROUNDS_AFTER_ANSWER = 5;
+/** The number of rounds from one broadcast to the next, while the host that has answered stays silent. */
+const ROUNDS_PER_BROADCAST = 10;
 /** One answered round raises no alarm, because it may come from a node that has only just started the package. */
 export const ANSWERED_ROUNDS_UNTIL_ALARM = 2;
 /** The other nodes learn of that start only from a heartbeat, so they wait this many intervals longer. */
@@ -100,6 +105,9 @@ export function recordFirstClaimAnswer(
   const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(floating.id) === true;
   const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
   if (isOwnMac({ env, state }, mac) && !mayBeShared) return;
+  if (isBroadcastRound(probe) && probe.macs?.[floating.id] === mac) return;
+  if (mayBeShared) delete probe.macs?.[floating.id];
+  else (probe.macs ??= {})[floating.id] = mac;
   probe.firstAnsweredAt ??= now;
   if (!probe.answer || probe.silentRounds > 0) probe.answeredRounds++;
   probe.answer = { address: floating.id, mac };
@@ -157,6 +165,8 @@ export function advanceFirstClaims(context: TakeoverContext): void {
     if (needsProbe && shouldProbe(context, claims, name)) advanceProbe(context, claims, name);
     else delete claims.probes[name];
     reportOtherOwner(context, claims, name);
+    if (claims.probes[name]?.isSlowed) job.isBusy = true;
+    else if (job.isBusy && !(name in state.programs)) delete job.isBusy;
   }
 }
 
@@ -219,29 +229,71 @@ function shouldProbe(context: TakeoverContext, claims: FirstClaimsState, name: s
 const isSilent = ({ answer, silentRounds }: FirstClaimProbe): boolean =>
   silentRounds > (answer ? SILENT_ROUNDS_AFTER_ANSWER : SILENT_ROUNDS);
 
+/** Once its unicast probes have gone unanswered, one round looks for other hosts, and ignores answers in that host's name. */
+const isBroadcastRound = ({ silentRounds }: FirstClaimProbe): boolean =>
+  silentRounds % ROUNDS_PER_BROADCAST === SILENT_ROUNDS_AFTER_ANSWER;
+
 function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
-  const { env, now, out } = context;
-  const dueAt = isPlacedHere(context, name) ? now : now + STANDBY_DELAY_MS;
-  const probe = (claims.probes[name] ??= { dueAt, silentRounds: 0, answeredRounds: 0, next: 0 });
+  const { now } = context;
+  const isHere = isPlacedHere(context, name);
+  const probe = (claims.probes[name] ??= {
+    dueAt: isHere ? firstProbeAt(context, claims, name) : now + STANDBY_DELAY_MS,
+    silentRounds: 0,
+    answeredRounds: 0,
+  });
   if (probe.dueAt > now) return;
-  probe.silentRounds++;
-  judgeAnswers(context, name, probe);
-  probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
   const all = addressesToProbe(context, claims, name);
-  // While one address answers, the others need no probe. A rate limit may cut a round short, so rounds rotate.
-  const answering = probe.silentRounds === 1 ? all.filter(({ id }) => id === probe.answer?.address) : [];
-  const round = answering.length > 0 ? answering : [...all.slice(probe.next), ...all.slice(0, probe.next)];
-  for (const [i, { net, prefix }] of round.entries()) {
-    if (!isWithinProbeRate(context, net)) {
-      if (i === 0 && probe.answer) probe.silentRounds--;
-      probe.next = (probe.next + i) % all.length;
-      return;
-    }
+  const unsent = new Set(probe.unsent);
+  let round = all.filter(({ id }) => unsent.has(id));
+  if (round.length === 0) {
+    const wasSilent = isSilent(probe);
+    probe.silentRounds++;
+    judgeAnswers(context, name, probe);
+    // While one address answers, the others need no probe.
+    const answering = probe.silentRounds === 1 ? all.filter(({ id }) => id === probe.answer?.address) : [];
+    const isStarting = isHere && !wasSilent && isSilent(probe);
+    // The router will ask for each address, and the kernel will answer.
+    if (isStarting) for (const it of all) countProbe(context, it);
+    round = isStarting ? [] : answering.length > 0 ? answering : all;
+  }
+  probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
+  const sent = sendProbes(context, probe, round);
+  // A probe that the rate limit holds back is not unanswered, so its round continues. Without any answer, it is enough
+  // that each address has been probed once, or many addresses would delay the start threefold.
+  const mayEndEarly = sent > 0 && probe.silentRounds > 1 && probe.answer === undefined;
+  probe.unsent = mayEndEarly ? [] : round.slice(sent).map(({ id }) => id);
+  if (isHere && sent < round.length) probe.isSlowed = true;
+}
+
+/** Returns the number of probes that the rate limit has allowed. */
+function sendProbes(context: TakeoverContext, probe: FirstClaimProbe, round: readonly FloatingAddress[]): number {
+  const { env, out } = context;
+  for (const [i, floating] of round.entries()) {
+    const { id, net, prefix } = floating;
+    if (!isWithinProbeRate(context, net)) return i;
     const nic = activeNicForNet(context, net)!;
     const observed = env.host[nic];
-    if (observed?.carrier)
-      out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(env.cluster, observed, prefix.address) });
+    if (!observed?.carrier) continue;
+    const mac = isBroadcastRound(probe) ? undefined : probe.macs?.[id];
+    out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(env.cluster, observed, prefix.address, mac) });
+    countProbe(context, floating);
   }
+  return round.length;
+}
+
+function countProbe(context: TakeoverContext, { net, prefix }: FloatingAddress): void {
+  if (prefix.family === 4) countArpFrames(context.state.announcer, activeNicForNet(context, net)!, context.now);
+}
+
+/** The very first start waits, for a second at most, until all of its frames fit below the limit of ARP inspection. */
+function firstProbeAt(context: TakeoverContext, claims: FirstClaimsState, name: string): Ms {
+  const { env, state, now } = context;
+  if (isContested(context, name)) return now;
+  return addressesToProbe(context, claims, name).reduce((at, { net, prefix }) => {
+    if (prefix.family === 6 || !fitsArpInspection(env.cluster, net)) return at;
+    const frames = ARP_FRAMES_PER_START * countIpv4VirtualIps(env.cluster, net);
+    return Math.max(at, arpFramesAllowedAt(state.announcer, activeNicForNet(context, net)!, frames));
+  }, now);
 }
 
 /** Returns whether the package must not start on this node yet. */

@@ -78,8 +78,12 @@ export interface FirstClaimProbe {
   silentRounds: number;
   answeredRounds: number;
   firstAnsweredAt?: Ms;
-  /** The index of the address with which the next round begins. */
-  next: number;
+  /** The addresses of the current round that the rate limit has held back so far. */
+  unsent?: string[];
+  /** Set once that has happened on the package's own node, for which the coordinator must then wait longer. */
+  isSlowed?: true;
+  /** The MAC address that has answered for each address, and to which its probes now go. */
+  macs?: Record<string, string>;
   /** The latest answer from another host. */
   answer?: { address: string; mac: string };
   /** The last heartbeat from the package's node, and the number of rounds since the first answer that have had one. */

@@ -34,8 +34,8 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
     dueAt: now,
     silentRounds: 0,
     answeredRounds: ANSWERED_ROUNDS_UNTIL_ALARM,
-    next: 0,
     answer,
+    ...(claim.mac !== floating.mac && { macs: { [floating.id]: claim.mac } }),
   };
   for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, floating.package))
     cancelAnnouncements(state.announcer, net, prefix.address);

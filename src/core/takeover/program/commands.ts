@@ -12,6 +12,7 @@ import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating-address.js';
 import { hasProgramFailedOrExited, findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
+import { commandOfWaitingRoute } from './waiting-route.js';
 import { findPackage } from '../../base/lookup.js';
 
 type Subject = Pick<
@@ -116,10 +117,11 @@ function requestRun(
   const isReadOnly = does === 'monitor' || does === 'look';
   addRun(programState, { ...run });
   const start = findRunForProgram(programState, run, 'start');
+  const waiting = program && start && commandOfWaitingRoute(context, program, start, does);
   out.push({
     kind: 'run-program',
     run,
-    command: program?.commands[isReadOnly ? 'monitor' : does] ?? null,
+    command: waiting ?? program?.commands[isReadOnly ? 'monitor' : does] ?? null,
     environment: {
       ...environmentOf(context, programState, run),
       ...(program && ocfEnvironment(run.package, program, does, depth)),

@@ -83,6 +83,7 @@ export function advancePrograms(context: TakeoverContext, addresses: FloatingAdd
     if (
       programState.runs.some(isAtWork) ||
       now < programState.startAt ||
+      state.floating.firstClaims?.probes[name]?.isSlowed ||
       awaitedRelease(context, name)?.code === 'stop-unconfirmed' ||
       (job.state === 'starting' && hasRemovedPrograms(context))
     )

@@ -11,6 +11,7 @@ import { dropNeedlessEarlyMonitor, reviewEarlyMonitor, scheduleFirstEarlyMonitor
 import { monitorResult } from './result.js';
 import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { netAwaitedByRoute } from './waiting-route.js';
 
 /** A single monitor timeout does not count as a failure, because the host may only be busy. */
 const MONITOR_TIMEOUTS_UNTIL_FAILED = 2;
@@ -92,6 +93,11 @@ export function detectProgramFailure(
   if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, start, monitor)) return null;
   const finding = monitorResult(monitor);
   start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
+  const awaited = finding === 'ill' ? netAwaitedByRoute(context, start) : undefined;
+  if (awaited !== undefined) {
+    setDegradedReason(start, 'monitor', `${start.name} is added when network ${awaited} returns`);
+    return null;
+  }
   setDegradedReason(start, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
   return finding === 'ill' || start.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? env.wording.runEnd(monitor) : null;
 }

@@ -27,6 +27,7 @@ import {
 } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
 import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
+import { netAwaitedByRoute } from './waiting-route.js';
 import { findPackage } from '../../base/lookup.js';
 
 /**
@@ -60,7 +61,8 @@ function reviewProgram(context: TakeoverContext, programState: PackageProgramSta
   if (text === null) return;
   start.hasFailed = true;
   if (!isHere) retryWarmProgram(context, programState, start, text);
-  else if (hasStartedSuccessfully(start)) restartOrGiveUp(context, programState, start, text);
+  else if (hasStartedSuccessfully(start) || netAwaitedByRoute(context, start) !== undefined)
+    restartOrGiveUp(context, programState, start, text);
   else giveUp(context, programState, start, commandResult(start) === 'everywhere' ? 'everywhere' : 'here', text);
 }
 

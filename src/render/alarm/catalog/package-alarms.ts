@@ -136,7 +136,7 @@ export const PACKAGE_ALARMS = {
     title: 'Program degraded',
     news: ['A program of {package} is degraded on {node}', 'No program of {package} is degraded on {node}'],
     meaning:
-      "An OCF monitor or a program's own report says that the program is degraded, or systemd is restarting a crashed unit. baton does not restart or move it.",
+      "An OCF monitor or a program's own report says that the program is degraded, systemd is restarting a crashed unit, or a route is waiting for its network. baton does not restart or move it.",
     effect:
       'The package may be slower or have less redundancy. A crashed unit serves no client until it has restarted.',
     action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",

@@ -1,6 +1,6 @@
 /** Tests a gateway pair, which has no ping target on its LAN and no addresses of its own on its WAN. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { arpRequest } from '../../../../src/core/wire/arp.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
@@ -13,11 +13,12 @@ const BETA = silent('beta.eth0');
 const QUIET = [silent('client.eth0'), silent('printer.eth0')];
 const NO_UPLINKS = ['cut alpha.eth1', 'cut beta.eth1'];
 
-async function start(name = 'gateway-silent-port', keys: object = {}) {
+async function start(name = 'gateway-silent-port', keys: object = {}, edit?: (scenario: Scenario) => void) {
   const lab = new SimulatorLab();
   onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario(name));
   Object.assign(scenario.cluster, keys);
+  edit?.(scenario);
   await lab.build(scenario);
   for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
   lab.begin();
@@ -77,6 +78,76 @@ test.each([
   const { play, chatter } = await start();
   chatter('beta', 'eth0', sender);
   expect(await play(...QUIET, ALPHA, 5)).toEqual(starts);
+});
+
+describe('a suspected interface first asks the hosts that it knows', () => {
+  /** Puts the standby and the guests behind a trunk. The guests ping the gateway, and `client` is quiet. */
+  async function startWithGuests(count: number) {
+    const site = await start(undefined, {}, ({ topology }) => {
+      const client = { ...topology.clients['client']!, probes: [] };
+      topology.switches.push('host');
+      topology.trunks.push('lan-host');
+      topology.nodes['beta']!['eth0'] = 'host';
+      topology.clients = { client };
+      for (let i = 0; i < count; i++)
+        topology.clients[`guest${i}`] = {
+          ...client,
+          switch: 'host',
+          addresses: [`10.77.0.${20 + i}/24`],
+          probes: ['10.77.0.100'],
+        };
+    });
+    const { clients, hosts } = site.lab.network;
+    const meetClient = () => {
+      const { nic } = clients.get('client')!;
+      nic.transmitBytes(arpRequest(nic.mac, '10.77.0.50', '10.77.0.100'));
+    };
+    const knownToAlpha = () => hosts.get('alpha')!.neighbours.on('eth0').length;
+    return { ...site, meetClient, knownToAlpha };
+  }
+
+  test.each([1, 10])('one quiet client outweighs %i guests behind the cut', async (count) => {
+    const { play, meetClient, knownToAlpha, status } = await startWithGuests(count);
+    meetClient();
+    await play(1);
+    expect(knownToAlpha()).toBeGreaterThan(count);
+    expect(await play('trunk lan-host', 12)).toEqual([]);
+    expect(status('alpha').nics[0]).toMatchObject({ health: 'up' });
+  });
+
+  test('a dead port fails over although its client last spoke a minute ago', async () => {
+    const { play, meetClient } = await startWithGuests(1);
+    meetClient();
+    expect(await play('client-off guest0', 60, heal('client-off guest0'), ALPHA, 5)).toEqual(['beta']);
+  });
+
+  test('a wrong verdict ends when a client answers again', async () => {
+    const { play, meetClient, status } = await startWithGuests(1);
+    meetClient();
+    expect(await play(1, 'client-off client', 'trunk lan-host', 5)).toEqual(['beta']);
+    await play(heal('client-off client'), 5);
+    expect(status('alpha').nics[0]).toMatchObject({ health: 'up' });
+  });
+
+  test('with nobody to ask, the package stays', async () => {
+    const { play, chatter, status } = await startWithGuests(0);
+    chatter('beta', 'eth0', '10.77.0.60');
+    expect(await play('trunk lan-host', 8)).toEqual([]);
+    expect(status('alpha').nics[0]).toMatchObject({ health: 'up', reason: 'isolated' });
+  });
+
+  test('an idle node with nobody to ask is still kept from receiving the package', async () => {
+    const { play, status } = await start();
+    await play(BETA, 4);
+    expect(status('beta').nics[0]).toMatchObject({ health: 'down', reason: 'silent' });
+  });
+
+  test('departed clients prove nothing once the peer is dead', async () => {
+    const { play, status, lab } = await start();
+    await play(...QUIET, 'power-off beta', 10);
+    expect(status('alpha').nics[0]).toMatchObject({ health: 'up' });
+    expect(lab.watcher.answering('10.77.0.100')).toEqual(['alpha']);
+  });
 });
 
 test('frames from its own switch do not bring a silent port back, but those of a host do', async () => {

@@ -24,7 +24,7 @@ function nic(name: string, forwarding = '0'): NicObservation {
  */
 function makeEnvironment(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeEnvironment {
   const nets = [{ name: 'public' }, { name: 'slow', ...(rate === undefined ? {} : { announceRate: rate }) }];
-  return { cluster: { nets, nodes: [] }, self: { name: 'alpha' }, host } as unknown as NodeEnvironment;
+  return { cluster: { nets, nodes: [], packages: [] }, self: { name: 'alpha' }, host } as unknown as NodeEnvironment;
 }
 
 interface Sent {
