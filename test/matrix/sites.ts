@@ -1,0 +1,185 @@
+/**
+ * Defines the sites of the fault matrix, and the faults that can happen in each.
+ *
+ *   client, router, arbiter ── left ══trunk══ right      heart      wan ── provider's router
+ *                              eth0           eth1       hb0        wan0
+ */
+export type NicName = 'eth0' | 'eth1' | 'hb0' | 'wan0';
+
+export interface Site {
+  /** The interfaces of every node. A site with `wan0` is a gateway, which has no ping target on its LAN. */
+  nics: readonly NicName[];
+  quorum?: 'arbiter' | 'three-nodes';
+  /** What is wrong with the standby ports from the start. */
+  standbyPorts?: 'other-vlan' | 'filtered';
+  suppressesArp?: true;
+}
+
+export const SITES: Record<string, Site> = {
+  plain: { nics: ['eth0'] },
+  cable: { nics: ['eth0', 'hb0'] },
+  standby: { nics: ['eth0', 'eth1'] },
+  full: { nics: ['eth0', 'eth1', 'hb0'] },
+  'standby-arbiter': { nics: ['eth0', 'eth1'], quorum: 'arbiter' },
+  'full-arbiter': { nics: ['eth0', 'eth1', 'hb0'], quorum: 'arbiter' },
+  'three-nodes': { nics: ['eth0', 'eth1'], quorum: 'three-nodes' },
+  'other-vlan': { nics: ['eth0', 'eth1'], standbyPorts: 'other-vlan' },
+  filtered: { nics: ['eth0', 'eth1'], standbyPorts: 'filtered' },
+  suppression: { nics: ['eth0', 'eth1'], suppressesArp: true },
+  gateway: { nics: ['eth0', 'wan0'] },
+};
+
+export const VIRTUAL_IP = '10.77.0.100';
+export const SWITCHES: Record<NicName, string> = { eth0: 'left', eth1: 'right', hb0: 'heart', wan0: 'wan' };
+
+export type PortFault = 'cut' | 'drop both' | 'drop in' | 'drop out';
+export type MatrixFault =
+  | { kind: PortFault; node: string; nic: NicName }
+  /** In a `power-cut`, all nodes lose their power, and only this one boots again. */
+  | { kind: 'power-off' | 'power-cut' | 'service-off' | 'close-port'; node: string }
+  | { kind: 'router-off' | 'trunk' | 'switch-off' | 'arbiter-off' };
+
+export const nodesOf = ({ quorum }: Site): string[] => [
+  'alpha',
+  'beta',
+  ...(quorum === 'three-nodes' ? ['gamma'] : []),
+];
+export const isGateway = ({ nics }: Site): boolean => nics.includes('wan0');
+const hasTrunk = ({ nics, standbyPorts }: Site): boolean => nics.includes('eth1') && standbyPorts !== 'other-vlan';
+
+export function describeFault(fault: MatrixFault): string {
+  if (!('node' in fault)) return fault.kind;
+  return `${fault.kind} ${fault.node}${'nic' in fault ? `.${fault.nic}` : ''}`;
+}
+
+const PORT_FAULTS: Record<NicName, PortFault[]> = {
+  eth0: ['cut', 'drop both', 'drop in', 'drop out'],
+  eth1: ['cut', 'drop both'],
+  hb0: ['cut'],
+  wan0: ['cut', 'drop both'],
+};
+
+function singleFaults(site: Site): MatrixFault[] {
+  const faults = nodesOf(site).flatMap((node): MatrixFault[] => [
+    ...site.nics.flatMap((nic) => PORT_FAULTS[nic].map((kind) => ({ kind, node, nic }))),
+    { kind: 'power-off', node },
+    { kind: 'service-off', node },
+    { kind: 'close-port', node },
+    ...(site.suppressesArp ? [{ kind: 'power-cut' as const, node }] : []),
+  ]);
+  faults.push({ kind: 'router-off' });
+  if (hasTrunk(site)) faults.push({ kind: 'trunk' });
+  if (site.nics.includes('eth1')) faults.push({ kind: 'switch-off' });
+  if (site.quorum === 'arbiter') faults.push({ kind: 'arbiter-off' });
+  return faults;
+}
+
+function mayFollow(first: MatrixFault, second: MatrixFault): boolean {
+  if (first === second) return false;
+  if (!('node' in first && 'node' in second)) return true;
+  if (first.kind === 'power-cut') return first.node === second.node && second.kind !== 'power-cut';
+  if (first.node !== second.node) return true;
+  // A boot would repair the node's firewall and its service.
+  if (second.kind === 'power-cut') return 'nic' in first || first.kind === 'power-off';
+  return first.kind !== 'power-off' && !('nic' in first && 'nic' in second && first.nic === second.nic);
+}
+
+/** Returns every single fault, and every pair of faults in both orders. */
+export function faultSequences(site: Site): MatrixFault[][] {
+  const faults = singleFaults(site);
+  const pairs = faults.flatMap((first) => faults.filter((it) => mayFollow(first, it)).map((it) => [first, it]));
+  return [...faults.map((it) => [it]), ...pairs];
+}
+
+/** Returns the nodes that have no power after the faults. */
+export function poweredOff(site: Site, faults: readonly MatrixFault[]): string[] {
+  return faults.reduce<string[]>((off, fault) => {
+    if (fault.kind === 'power-cut') return nodesOf(site).filter((node) => node !== fault.node);
+    return fault.kind === 'power-off' ? [...off, fault.node] : off;
+  }, []);
+}
+
+const SECOND_FAULT_MS = 9000;
+const BETWEEN_FAULTS_MS = 5000;
+/** The client must be served again by this time, which is ten seconds after the last fault. */
+export const END_MS = 19_000;
+
+function stepsFor(site: Site, fault: MatrixFault, earlier: readonly MatrixFault[], atMs: number): object[] {
+  const step = (text: string): object => ({ at: `${atMs}ms`, fault: text });
+  if (fault.kind !== 'power-cut') {
+    const suffixes = { trunk: ' left-right', 'switch-off': ' right', 'service-off': ' vip' };
+    if (fault.kind === 'router-off') return [step('client-off router')];
+    return [step(describeFault(fault) + (suffixes[fault.kind as keyof typeof suffixes] ?? ''))];
+  }
+  const running = nodesOf(site).filter((node) => !poweredOff(site, earlier).includes(node));
+  return [
+    ...running.map((node) => step(`power-off ${node}`)),
+    { at: `${atMs + 500}ms`, heal: `power-off ${fault.node}` },
+  ];
+}
+
+function topologyOf(site: Site): object {
+  const host = (number: number, probes: string[] = []): object => ({
+    switch: 'left',
+    addresses: [`10.77.0.${number}/24`],
+    probes,
+  });
+  const route = isGateway(site) ? 'default via 203.0.113.254 dev wan0' : 'default via 10.77.0.254 dev eth0';
+  const forEachNode = (value: unknown): object => Object.fromEntries(nodesOf(site).map((node) => [node, value]));
+  return {
+    switches: site.nics.map((nic) => SWITCHES[nic]),
+    trunks: hasTrunk(site) ? ['left-right'] : [],
+    nodes: forEachNode(Object.fromEntries(site.nics.map((nic) => [nic, SWITCHES[nic]]))),
+    routes: forEachNode([route]),
+    clients: {
+      client: host(50, [VIRTUAL_IP]),
+      router: isGateway(site) ? { switch: 'wan', addresses: ['203.0.113.254/24'] } : host(254),
+      // This host asks for an address that nobody has, and so provides the broadcasts of an ordinary LAN.
+      ...(isGateway(site) && { printer: host(51, ['10.77.0.99']) }),
+      ...(site.quorum === 'arbiter' && { arbiter: host(9) }),
+    },
+    ...(site.quorum === 'arbiter' && { arbiter: 'arbiter' }),
+  };
+}
+
+function clusterOf(site: Site): object {
+  const { nics, quorum } = site;
+  const netsOfNode = (number: number): object => ({
+    lan: { primary: 'eth0', address: `10.77.0.${number}/24`, ...(nics.includes('eth1') && { standby: ['eth1'] }) },
+    ...(nics.includes('hb0') && { private: { primary: 'hb0', address: `10.78.0.${number}/24` } }),
+    ...(isGateway(site) && { wan: { primary: 'wan0', address: `203.0.113.${number}/24` } }),
+  });
+  const resources = [
+    { address: VIRTUAL_IP, net: 'lan' },
+    ...(isGateway(site) ? [{ address: '203.0.113.100', net: 'wan' }] : []),
+  ];
+  return {
+    ...(quorum === undefined && { quorum: 'none', onTargetLoss: 'keep' }),
+    ...(quorum === 'arbiter' && { quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } } }),
+    nets: {
+      lan: { heartbeat: 'public', ...(!isGateway(site) && { targets: ['10.77.0.254'] }) },
+      ...(nics.includes('hb0') && { private: { heartbeat: 'private' } }),
+      ...(isGateway(site) && { wan: { heartbeat: 'public', targets: ['203.0.113.254'] } }),
+    },
+    nodes: Object.fromEntries(nodesOf(site).map((node, i) => [node, netsOfNode(i + 1)])),
+    packages: { vip: { nodes: nodesOf(site), resources, checks: [{ tcp: 80 }] } },
+  };
+}
+
+/** Returns the text of the scenario that plays the faults five seconds apart, with the default timing. */
+export function scenarioText(site: Site, faults: readonly MatrixFault[]): string {
+  const firstAtMs = SECOND_FAULT_MS - (faults.length - 1) * BETWEEN_FAULTS_MS;
+  const before = [
+    ...(site.standbyPorts === 'filtered' ? nodesOf(site).map((node) => `filter-addresses ${node}.eth1`) : []),
+    ...(site.suppressesArp ? ['suppress-arp left', 'suppress-arp right'] : []),
+  ];
+  return JSON.stringify({
+    title: faults.map(describeFault).join(', then '),
+    always: { twoHolders: '1m', tcp: false },
+    topology: topologyOf(site),
+    cluster: clusterOf(site),
+    before,
+    steps: faults.flatMap((it, i) => stepsFor(site, it, faults.slice(0, i), firstAtMs + i * BETWEEN_FAULTS_MS)),
+    until: `${END_MS}ms`,
+  });
+}
