@@ -377,18 +377,28 @@ describe('NIC recovery', () => {
     }
   });
 
-  it('NIC failures are still detected while a trunk is cut, and repairing the trunk clears the split', () => {
+  it('the traffic beyond a cut trunk blames neither of two NICs that lose each other', () => {
     const fabric = settled();
     fabric.trunk = false;
     fabric.run(3000);
-    expect(Object.values(fabric.verdicts())).toEqual(Array(4).fill('up split'));
+    Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
+    fabric.run(2000);
+    expect(fabric.verdicts()).toMatchObject({ 'alpha/eth0': 'up isolated', 'beta/eth0': 'up isolated' });
+  });
+
+  it('NIC failures are still detected while a trunk is cut, and repairing the trunk clears the split', () => {
+    const cables = { eth0: 'A', eth1: 'B' };
+    const fabric = settled({ nodes: { alpha: cables, beta: cables, gamma: cables } });
+    fabric.trunk = false;
+    fabric.run(3000);
+    expect(Object.values(fabric.verdicts())).toEqual(Array(6).fill('up split'));
     Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
     fabric.run(2000);
     expect(alpha(fabric).verdict('eth0')).toBe('down silent');
     fabric.trunk = true;
     Object.assign(fabric.card('alpha/eth0'), { dropIn: false, dropOut: false });
     fabric.run(8000);
-    expect(Object.values(fabric.verdicts())).toEqual(Array(4).fill('up'));
+    expect(Object.values(fabric.verdicts())).toEqual(Array(6).fill('up'));
     expect(pollingOf(fabric)).toBe('light');
   });
 

@@ -14,8 +14,8 @@ export interface NicEvidence {
   target: PingTargetEvidence;
   /** Whether the NIC has received a poll frame since its carrier last came up. */
   proven: boolean;
-  /** Whether the node's other NICs were out of this one's reach even before it received its last poll frame. */
-  wasApart?: boolean;
+  /** Returns whether the sender was out of reach even before the NIC fell silent, for example in another VLAN. */
+  wasApartFrom?: (sender: NicKey) => boolean;
   /** Whether the NIC receives nothing, although another one receives the subnet's hosts (`other-hosts.ts`). */
   missesHosts?: boolean;
   /** Whether a whole window has passed, so that silence counts as evidence. */
@@ -69,8 +69,7 @@ export function diagnoseNic(evidence: NicEvidence, reachability: NicReachability
 function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachability): NicFinding {
   if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0))
     return 'undecided';
-  // The traffic of another VLAN, or beyond a failed trunk, says nothing about this NIC.
-  const third = !evidence.wasApart && missesWhatOthersReceive(evidence);
+  const third = missesWhatOthersReceive(evidence);
   if (reachability.heardBy.length > 0 && third) return 'deaf';
   if (reachability.heardBy.length === 0 && third && evidence.proven) return 'silent';
   if (evidence.target === 'unreachable') return 'unreachable';
@@ -101,9 +100,9 @@ function receivesThirdNic({ nic, hearing }: NicEvidence, observers: NicKey[]): b
  * Returns whether another NIC receives a sender that the NIC being diagnosed should also receive but does not. A report
  * from before the silence proves nothing, because the senders may have been cut off together with their reports.
  */
-function missesWhatOthersReceive({ nic, hearing }: NicEvidence): boolean {
+function missesWhatOthersReceive({ nic, hearing, wasApartFrom }: NicEvidence): boolean {
   const isMissed = (by: NicKey, of: NicKey): boolean =>
-    of !== nic && hearing.relation(nic, of) === 'not' && hearing.hasLaterFrame(by, of, nic);
+    of !== nic && hearing.relation(nic, of) === 'not' && hearing.hasLaterFrame(by, of, nic) && !wasApartFrom?.(of);
   return hearing.known.some((by) => by !== nic && hearing.heardOf(by).some((of) => isMissed(by, of)));
 }
 

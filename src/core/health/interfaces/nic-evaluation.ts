@@ -17,7 +17,7 @@ import { caveatForLoss } from '../quality/caveat.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import type { NetState, NicState } from './nic-state.js';
+import type { NetState, NicKey, NicState } from './nic-state.js';
 import {
   hasAnsweringPingTarget,
   isAwaitingFirstTargetReply,
@@ -77,7 +77,7 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       hearing,
       target: pingTargetEvidence(context, net, nic),
       proven: nic.proven,
-      wasApart: wasApartFromSiblings(context, net, nic),
+      wasApartFrom: (sender: NicKey) => wasApartFrom(context, net, nic, sender),
       missesHosts: now >= (nic.missedHost?.provenAt ?? Infinity),
       wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(env),
     };
@@ -94,12 +94,21 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
 /** A NIC receives a frame from one of its siblings with every poll, so this many polls without one are no random loss. */
 const APART_POLLS = 10;
 
-function wasApartFromSiblings({ env, state }: HealthContextWithoutActions, net: NetState, nic: NicState): boolean {
+/** Most NICs send nothing during light polling, so a sender's absence shows a split only if the siblings were absent too. */
+function wasApartFrom(
+  { env, state }: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+  sender: NicKey,
+): boolean {
   const before = nic.heardAnyAt - APART_POLLS * env.cluster.timing.pollMs;
+  const wasAbsent = (key: NicKey): boolean => Math.max(nic.hears[key]?.at ?? NEVER, state.startedAt) < before;
   const siblings = nicsWithCarrier(state, net).filter((it) => it !== nic && it.verdict.health !== 'down');
-  const isApart = ({ key, linkAt = NEVER }: NicState): boolean =>
-    Math.max(nic.hears[key]?.at ?? NEVER, linkAt, state.startedAt) < before;
-  return siblings.length > 0 && siblings.every(isApart);
+  return (
+    wasAbsent(sender) &&
+    siblings.length > 0 &&
+    siblings.every(({ key, linkAt = NEVER }) => linkAt < before && wasAbsent(key))
+  );
 }
 
 /** Evaluates this node's only NIC on a routed network. Returns whether it is still undecided or its verdict changed. */
