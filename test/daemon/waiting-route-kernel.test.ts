@@ -13,7 +13,7 @@ test.skipIf(kernelLabUnavailableReason())(
   { timeout: 180_000 },
   async ({ onTestFinished }) => {
     const scenario = structuredClone(loadScenario('gateway-silent-port'));
-    const { gateway } = scenario.cluster['packages'];
+    const { gateway } = scenario.cluster['packages'] as { gateway: { exclusive?: boolean; resources: object[] } };
     gateway.exclusive = false;
     gateway.resources.push({ route: 'default via 203.0.113.254' }, { route: 'default via fe80::1 dev eth1' });
     const lab = new NamespacesLab();

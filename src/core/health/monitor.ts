@@ -76,8 +76,9 @@ import {
 } from './state.js';
 import type { NetState, NicState, NicHealthVerdict } from './interfaces/nic-state.js';
 import { discardSilenceSince, measureTargetReply } from './targets/target-loss.js';
-import { followUpTargetReply } from './targets/target-requests.js';
-import { recordTargetReply, readTargetReply, capPingTargetMissCounts } from './targets/target.js';
+import { capPingTargetMissCounts } from './targets/contact.js';
+import { followUpTargetReply } from './targets/probes.js';
+import { recordTargetReply, readTargetReply } from './targets/target.js';
 import { fullPollIntervalMs, pollGraceMs } from './poller/window.js';
 import { batchIntervalMs } from '../base/batching.js';
 

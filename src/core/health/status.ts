@@ -27,7 +27,8 @@ import { NEVER, type HealthState, type HealthContextWithoutActions } from './sta
 import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
 import { isProbablyCutOff } from './targets/reach.js';
-import { isTargetAnswering, areArpOrNdpProbesFiltered } from './targets/target.js';
+import { isTargetAnswering } from './targets/contact.js';
+import { areArpOrNdpProbesFiltered } from './targets/target.js';
 import { verdictLabel } from './interfaces/verdict.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
 
@@ -179,11 +180,11 @@ function targetsStatus(context: HealthContextWithoutActions, nic: NicState): Nic
   const { env, now } = context;
   const shown: NicStatus['targets'] = {};
   for (const [address, target] of Object.entries(nic.targets)) {
-    const everAnswered = target.answeredAt !== NEVER;
+    const everAnswered = target.contact.answeredAt !== NEVER;
     shown[address] = {
       answers: nic.link === 'up' && isTargetAnswering(env, target, now),
-      ...(everAnswered ? { agoMs: now - target.answeredAt } : {}),
-      ...(target.roundTripMs === undefined ? {} : { roundTripMs: target.roundTripMs }),
+      ...(everAnswered ? { agoMs: now - target.contact.answeredAt } : {}),
+      ...(target.contact.roundTripMs === undefined ? {} : { roundTripMs: target.contact.roundTripMs }),
       ...(areArpOrNdpProbesFiltered(context, nic, target) ? { note: 'probe-blocked' as const } : {}),
     };
   }

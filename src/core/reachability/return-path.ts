@@ -80,7 +80,7 @@ function send({ env, health, now, out }: ReachabilityContext, pings: readonly Du
     own.askedAt = now;
     const { nic, source } = ownAddressToward(env, ping, target);
     // A ping to a host that answers no ARP request would only make the kernel broadcast, so it counts as lost unsent.
-    if (nic === undefined || health.nics[nic]?.targets[target]?.isDormant) continue;
+    if (nic === undefined || health.nics[nic]?.targets[target]?.contact.phase === 'dormant') continue;
     out.push({ kind: 'ping-from', source: ping.address, target, nic });
     if (isVerified && own.misses > 0 && source !== undefined) controls.set(target, { nic, source });
   }

@@ -17,6 +17,7 @@ import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-hea
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
+import { groupFieldsByMechanism } from './flat-records.js';
 import { upgradeAlarm } from '../../client/released-status.js';
 
 /** Migrates `state` in place and returns it. */
@@ -27,6 +28,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
     gatherPending(state.takeover);
   }
   convertHolds(state, options);
+  groupFieldsByMechanism(state);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };

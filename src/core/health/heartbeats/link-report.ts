@@ -103,7 +103,7 @@ function answeredAgoMs({ state, now }: HealthContextWithoutActions, net: NetStat
   for (const name of net.nics) {
     const { link, targets } = state.nics[name]!;
     if (link !== 'up') continue;
-    for (const address in targets) least = Math.min(least, now - targets[address]!.answeredAt);
+    for (const address in targets) least = Math.min(least, now - targets[address]!.contact.answeredAt);
   }
   return least;
 }

@@ -4,7 +4,7 @@ import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/p
 import type { LagPort, Ms, Neighbour } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
-import type { TargetQuality } from '../targets/target-state.js';
+import type { PingTargetTracker } from '../targets/target-state.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;
@@ -41,74 +41,6 @@ export interface PollReceptionFromSender extends LossEstimate {
   at: Ms;
   sequence: number;
   round: number;
-}
-
-/**
- * How soon an ARP request or neighbor solicitation for a ping target is needed: once a second, with the polls, to decide
- * a suspicion, or to correct the target's ARP cache.
- */
-export type RequestPace = 'idle' | 'steady' | 'urgent' | 'repair';
-
-/** The sender address of such a request. `target-requests.ts` describes the choices. */
-export type RequestSender = 'own' | 'none' | 'borrowed' | 'unowned';
-
-export interface PingTargetTracker extends LossEstimate {
-  /** The time of the first request to this ping target. */
-  since: Ms;
-  askedAt: Ms;
-  answeredAt: Ms;
-  /** The round-trip time of the latest timely reply. It is used only for status output. */
-  roundTripMs?: Ms;
-  /** The number of probes that have timed out since the last reply. */
-  missed: number;
-  /** Whether the target is probed by ARP or neighbor discovery, because the NIC has no address to ping from. */
-  byProbe: boolean;
-  /**
-   * Whether unanswered ARP or NDP probes count as evidence. They do not until one has been answered, because the
-   * network may drop them.
-   */
-  owesProbes: boolean;
-  /**
-   * Whether the target missed an echo request. It is then also probed by ARP or NDP until it answers one, because it
-   * may be configured to ignore pings.
-   */
-  shunsEchoes: boolean;
-  /** The time of the last request that was counted as missed. */
-  missedAt?: Ms;
-  /** The time and the sender address of the last ARP or NDP request. */
-  requestedAt?: Ms;
-  sender?: RequestSender;
-  wasBroadcast?: boolean;
-  /**
-   * It is `doubted` if the target used to answer unicast, but its latest reply was to a broadcast. That reply may have come
-   * from a switch with ARP suppression, so further ones do not count.
-   */
-  unicast?: 'answered' | 'doubted';
-  /** Whether the target has answered a request from an address that no host has. */
-  answersUnowned?: true;
-  /** The last time at which a request was withheld although the target was answering. */
-  presumedAt?: Ms;
-  /** Whether the target has been silent for so long that it is asked only rarely. */
-  isDormant?: true;
-  /** Whether this NIC asks rarely, because the target answers a NIC that has an address. */
-  followsHolder?: true;
-  /** Whether the target has stopped answering that NIC since it last answered this one. */
-  isOutdated?: true;
-  /** The pace of the request that waits for the target's next reply to that NIC. */
-  waitingPace?: RequestPace;
-  /** Whether a ping has been answered, so that the kernel knows the target's MAC address, and since when it has asked. */
-  isResolved?: true;
-  resolvingSince?: Ms;
-  isPingPending?: true;
-  /** The recent number of pings that the target ignored while it answered ARP or NDP. */
-  ignoredPings?: number;
-  /** After too many ignored pings, the end of the pause, and the number that must be answered after it. */
-  pingsRestUntil?: Ms;
-  pingsOwed?: number;
-  /** During a loss test, whether the latest request of each kind was answered, and when any last was. */
-  witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
-  /** The measurement of loss and round-trip time. It is absent before the first request. */
-  quality?: TargetQuality;
 }
 
 export interface KnownHosts {

@@ -24,7 +24,7 @@ import { listPeerSessionsForPollFrame } from '../sessions/session.js';
 import { nicsWithCarrier, NEVER, nicKey, type HealthState, type HealthContext } from '../state.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { probePingTargets } from '../targets/target-requests.js';
-import { capPingTargetMissCounts } from '../targets/target.js';
+import { capPingTargetMissCounts } from '../targets/contact.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**

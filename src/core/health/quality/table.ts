@@ -72,11 +72,11 @@ function targetRows(context: HealthContextWithoutActions, net: NetState): PathRo
   const limits = limitsOf(env, net.name);
   // A target that has never answered may not exist, or may ignore this node.
   const hasAnswered = (target: string): boolean =>
-    nics.some(({ targets }) => (targets[target]?.answeredAt ?? NEVER) > NEVER);
+    nics.some(({ targets }) => (targets[target]?.contact.answeredAt ?? NEVER) > NEVER);
   return nics.flatMap((nic) =>
     measureTargetPaths(context, nic).flatMap(({ target, state: is, leastMs, ...measured }): PathRow[] => {
       if (is === 'unknown' || !hasAnswered(target)) return [];
-      const heardAt = nic.targets[target]!.answeredAt;
+      const heardAt = nic.targets[target]!.contact.answeredAt;
       const row: PathRow = { ...measured, from: nic.key, to: target, state: is, large: NOTHING, heardAt };
       if (is === 'dead') row.deadBy = heardAt + 2 * paceOf(env.cluster).sampleMs;
       if (leastMs !== null) row.leastMs = leastMs;

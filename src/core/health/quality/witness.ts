@@ -1,6 +1,7 @@
 /** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party. */
 import type { Ms } from '../../input.js';
-import type { NicState, PingTargetTracker } from '../interfaces/nic-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
+import type { PingTargetTracker } from '../targets/target-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { nicQualityOf } from './access.js';
 import { paceOf } from './pace.js';

@@ -9,7 +9,7 @@ import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { targetsOnBridgedNet } from '../poller/bridged.js';
 import { findMissingRoutes } from './client-routes.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import { isTargetAnswering } from '../targets/target.js';
+import { isTargetAnswering } from '../targets/contact.js';
 import type { HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
 
 /**

@@ -9,7 +9,8 @@ import { hasCountedFrameAfter, hasRxCounterMoved } from '../interfaces/counter.j
 import type { NicState } from '../interfaces/nic-state.js';
 import { lastFrameAt } from '../heartbeats/sign-of-life.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from '../state.js';
-import { hasAnsweringPingTarget, lastKnownAnswerAt, pingTargetState } from './target.js';
+import { lastKnownAnswerAt } from './contact.js';
+import { hasAnsweringPingTarget, pingTargetState } from './target.js';
 import { isNetUp } from '../heartbeats/peer-messaging.js';
 
 /**
@@ -47,7 +48,9 @@ export function isProbablyCutOff({ env, state, now }: HealthContextWithoutAction
 
 /** Returns whether any ping target has replied after that time. */
 export function hasTargetRepliedSince({ nics }: HealthState, since: Ms): boolean {
-  return Object.values(nics).some(({ targets }) => Object.values(targets).some(({ answeredAt }) => answeredAt > since));
+  return Object.values(nics).some(({ targets }) =>
+    Object.values(targets).some(({ contact }) => contact.answeredAt > since),
+  );
 }
 
 /** Returns whether a NIC that has ping targets has a link. It is true if no targets are configured. */

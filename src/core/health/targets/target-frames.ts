@@ -3,7 +3,7 @@
  *
  * A request without a sender address announces that its sender is about to take the address, so a host that is testing
  * that address gives it up (RFC 5227 section 2.1.1, RFC 4862 section 5.4.3). IPv6 never needs such a request, because
- * every MAC address yields a link-local address. `target-requests.ts` decides when IPv4 may send one.
+ * every MAC address yields a link-local address. `probes.ts` decides when IPv4 may send one.
  */
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';

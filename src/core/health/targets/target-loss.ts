@@ -14,14 +14,15 @@ import { nextBackOffMs } from '../../base/back-off.js';
 import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
-import type { NicState, PingTargetTracker } from '../interfaces/nic-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
 import { loadLevels } from '../quality/load.js';
 import { limitsOf } from '../quality/matrix.js';
 import { paceOf } from '../quality/pace.js';
 import { lossRatio, QUEUE_MS, sumTallies } from '../quality/reception.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { isDormant } from './contact.js';
 import { recordTargetRoundTrip } from './target-latency.js';
-import type { Request, RequestKind, TargetQuality } from './target-state.js';
+import type { PingTargetTracker, Request, RequestKind, TargetPath, TargetQuality } from './target-state.js';
 
 /** One train is sent in each sample, or in every fourth once the loss is proven. */
 const TRAIN = { pings: 5, samplesWhileLossy: 4 };
@@ -42,13 +43,6 @@ const CLEAN_RUN = { min: 50, max: 1000 };
 /** Only pings are lost if the same loss would have cost this many ARP or NDP requests, and none is missing. */
 const EXPECTED_PROBE_LOSSES = 5;
 const PROBES_LOST_MIN = 2;
-
-/** One ping target as seen from one NIC. */
-interface Path {
-  nic: NicState;
-  address: string;
-  target: PingTargetTracker;
-}
 
 function qualityOf(target: PingTargetTracker): TargetQuality {
   return (target.quality ??= {
@@ -77,7 +71,7 @@ export function openTargetRequest(target: PingTargetTracker, kind: RequestKind, 
  */
 export function measureTargetReply(
   context: HealthContextWithoutActions,
-  { nic, target }: Omit<Path, 'address'>,
+  { nic, target }: Pick<TargetPath, 'nic' | 'target'>,
   kind: 'echo' | 'probe',
   id?: number,
 ): boolean {
@@ -112,9 +106,16 @@ function isOnlyCandidate(
  */
 export function discardSilenceSince({ env, now }: HealthContextWithoutActions, nic: NicState, at: Ms): void {
   const togetherMs = TOGETHER_SAMPLES * paceOf(env.cluster).sampleMs;
-  for (const { quality, answeredAt } of Object.values(nic.targets))
+  for (const {
+    quality,
+    contact: { answeredAt },
+  } of Object.values(nic.targets))
     if (quality && now - answeredAt > togetherMs && Math.abs(answeredAt - at) < togetherMs)
       Object.assign(quality, { open: [], lostRun: 0 });
+}
+
+export function discardOpenMeasurements({ quality }: PingTargetTracker): void {
+  if (quality) quality.open = [];
 }
 
 /** Returns whether the measurement needs ARP or NDP requests beside the pings, to compare the two. */
@@ -127,7 +128,7 @@ export function needsTargetProbes({ env, now }: HealthContextWithoutActions, { q
 }
 
 /** Evaluates the requests whose time has passed, and sends a train if one is due. Call it after each round's requests. */
-export function advanceTargetMeasurement(context: HealthContext, path: Path): void {
+export function advanceTargetMeasurement(context: HealthContext, path: TargetPath): void {
   const { env, state, now, out } = context;
   const { nic, address, target } = path;
   const { quality } = target;
@@ -144,7 +145,7 @@ export function advanceTargetMeasurement(context: HealthContext, path: Path): vo
   if (quality.test === null) startTestIfDue(context, path, quality);
   else judgeTest(context, path, quality);
   const { test } = quality;
-  if (test === null || now < test.trainDueAt || target.missed > 0) return;
+  if (test === null || now < test.trainDueAt || target.contact.missed > 0) return;
   test.trainDueAt =
     Math.max(test.trainDueAt, now - sampleMs / 2) + sampleMs * (test.lossy ? TRAIN.samplesWhileLossy : 1);
   for (let i = 0; i < TRAIN.pings; i++)
@@ -153,7 +154,7 @@ export function advanceTargetMeasurement(context: HealthContext, path: Path): vo
 
 function countRequest(
   { env }: HealthContextWithoutActions,
-  { nic, target }: Path,
+  { nic, target }: TargetPath,
   quality: TargetQuality,
   { kind, at, isAnswered }: Request,
 ): void {
@@ -173,7 +174,7 @@ function countRequest(
   }
   tally.lost++;
   if (quality.lostRun++ === 0) quality.lossesAt = [...quality.lossesAt.slice(-1), at];
-  if (lossy || target.isDormant) quality.total.lost++;
+  if (lossy || isDormant(target)) quality.total.lost++;
   if (lossy && (kind === 'probe' || bridgedNetConfig(env, nic.net).routed))
     Object.assign(lossy, { lostAt: at, cleanRun: 0 });
 }
@@ -220,14 +221,22 @@ export function hasScatteredLoss(quality: TargetQuality, withinMs: Ms, now: Ms):
   return quality.lossesAt.length > 1 && now - quality.lossesAt[0]! < withinMs && !losesOnlyPings(quality);
 }
 
-function startTestIfDue({ env, now }: HealthContextWithoutActions, { target }: Path, quality: TargetQuality): void {
-  if (target.isDormant) Object.assign(quality, { slices: [], lossesAt: [] });
-  if (now < quality.pause.until || target.byProbe || !target.isResolved) return;
+function startTestIfDue(
+  { env, now }: HealthContextWithoutActions,
+  { target }: TargetPath,
+  quality: TargetQuality,
+): void {
+  if (isDormant(target)) Object.assign(quality, { slices: [], lossesAt: [] });
+  if (now < quality.pause.until || target.probes.role.is !== 'holder' || !target.pings.isResolved) return;
   if (hasScatteredLoss(quality, TEST_SAMPLES.quiet * paceOf(env.cluster).sampleMs, now))
     quality.test = { since: now, trainDueAt: now, score: 0, lossy: null };
 }
 
-function judgeTest({ env, now }: HealthContextWithoutActions, { nic, target }: Path, quality: TargetQuality): void {
+function judgeTest(
+  { env, now }: HealthContextWithoutActions,
+  { nic, target }: TargetPath,
+  quality: TargetQuality,
+): void {
   const { sampleMs } = paceOf(env.cluster);
   const test = quality.test!;
   const { echo, probe } = talliesSinceOnset(quality);
@@ -246,7 +255,7 @@ function judgeTest({ env, now }: HealthContextWithoutActions, { nic, target }: P
     : now - quality.lossesAt.at(-1)! > TEST_SAMPLES.quiet * sampleMs ||
       now - test.since > TEST_SAMPLES.max * sampleMs ||
       losesOnlyPings(quality);
-  if (!hasEnded && test.score > SCORE.refuted && !target.isDormant && !target.byProbe) return;
+  if (!hasEnded && test.score > SCORE.refuted && !isDormant(target) && target.probes.role.is === 'holder') return;
   quality.test = null;
   if (lossy) return void Object.assign(quality, { slices: [], lossesAt: [] });
   const longestMs = PAUSE_SAMPLES.max * sampleMs;

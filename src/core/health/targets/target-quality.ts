@@ -1,17 +1,19 @@
 /** Turns the measurements of the ping targets into rows of the table of paths. Each row describes a round trip. */
 import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
-import type { NetState, NicState, PingTargetTracker } from '../interfaces/nic-state.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { paceOf } from '../quality/pace.js';
 import { sumTallies } from '../quality/reception.js';
 import { NEVER, type HealthContextWithoutActions } from '../state.js';
 import { hasScatteredLoss } from './target-loss.js';
-import { isSilenceEvidence, RESOLVED_WITHIN } from './target.js';
+import { isDormant, RESOLVED_WITHIN } from './contact.js';
+import type { PingTargetTracker } from './target-state.js';
+import { isSilenceEvidence } from './target.js';
 
 const SLOW_SAMPLES = 20;
 
 /** `sent` and `lost` cover the evidence window. Loss that a rate limit could explain is not counted. */
-export interface TargetPath extends Tally {
+export interface MeasuredTargetPath extends Tally {
   target: string;
   /** `unknown` means that the target has not been asked lately, or that a rate limit could explain its loss. */
   state: 'clean' | 'lossy' | 'slow' | 'dead' | 'unknown';
@@ -26,23 +28,24 @@ function stateOf(
   { env, now }: HealthContextWithoutActions,
   nic: NicState,
   target: PingTargetTracker,
-): TargetPath['state'] {
+): MeasuredTargetPath['state'] {
   const { sampleMs, windowMs, outageMs } = paceOf(env.cluster);
-  const { quality, askedAt, answeredAt } = target;
+  const { quality } = target;
+  const { since, askedAt, answeredAt } = target.contact;
   if (quality === undefined || nic.link !== 'up' || now - askedAt > 2 * outageMs) return 'unknown';
   if (quality.lostRun >= env.cluster.timing.pollMisses && now - answeredAt >= RESOLVED_WITHIN) {
-    const isProven = isSilenceEvidence(target) && now - Math.max(target.since, nic.linkAt ?? NEVER) >= RESOLVED_WITHIN;
+    const isProven = isSilenceEvidence(target) && now - Math.max(since, nic.linkAt ?? NEVER) >= RESOLVED_WITHIN;
     return isProven ? 'dead' : 'unknown';
   }
   const { test, latency } = quality;
   if (test?.lossy) return 'lossy';
   if (latency?.slowSince != null) return latency.at - latency.slowSince >= SLOW_SAMPLES * sampleMs ? 'slow' : 'clean';
-  const isInDoubt = test !== null || target.isDormant || hasScatteredLoss(quality, windowMs, now);
+  const isInDoubt = test !== null || isDormant(target) || hasScatteredLoss(quality, windowMs, now);
   return isInDoubt || answeredAt === NEVER ? 'unknown' : 'clean';
 }
 
 /** Returns one row for each ping target of the NIC. */
-export function measureTargetPaths(context: HealthContextWithoutActions, nic: NicState): TargetPath[] {
+export function measureTargetPaths(context: HealthContextWithoutActions, nic: NicState): MeasuredTargetPath[] {
   return Object.entries(nic.targets).map(([address, target]) => {
     const state = stateOf(context, nic, target);
     const { slices = [], total = { sent: 0, lost: 0 }, test = null, latency = null } = target.quality ?? {};

@@ -4,8 +4,9 @@
  * depend on `poll`.
  */
 import type { Ms } from '../../input.js';
-import type { NicState, RequestPace } from '../interfaces/nic-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
 import { NEVER } from '../state.js';
+import type { RequestPace } from './target-state.js';
 
 /** The interval between two requests at each pace. */
 const INTERVAL_MS: Record<RequestPace, Ms> = { idle: 1000, steady: 140, urgent: 0, repair: 0 };

@@ -6,30 +6,19 @@ import type { PingTargetState } from '../../wire/poll-content.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { countDroppedInput, NEVER, type HealthContextWithoutActions } from '../state.js';
-import type { NetState, NicState, PingTargetTracker } from '../interfaces/nic-state.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { recordWitnessReply } from '../quality/witness.js';
-import {
-  updateLossEstimate,
-  missedFramesThreshold,
-  fullPollIntervalMs,
-  worstNetFrameLossRate,
-} from '../poller/window.js';
+import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from '../poller/window.js';
+import { isDormant, isTargetAnswering, lastKnownAnswerAt, recordReply, RESOLVED_WITHIN } from './contact.js';
+import { recordEchoReply } from './pings.js';
+import { learnFromReply } from './probes.js';
+import type { PingTargetTracker } from './target-state.js';
 
 /**
  * Whether a ping target answers through a NIC. `unreachable` means that none does, although one answers through another
  * NIC on the network.
  */
 export type PingTargetEvidence = 'answers' | 'unreachable' | 'undecided' | 'none';
-
-/**
- * The time that address resolution may take. The kernel sends three solicitations one second apart, and holds back the
- * echo request until it has a reply (MAX_MULTICAST_SOLICIT, RFC 4861 section 10).
- */
-export const RESOLVED_WITHIN: Ms = 3000;
-/** More consecutive unanswered probes than this count as an outage, not as random loss. */
-const LOST_MAX = 20;
-/** The part of an ignored ping that each answered one makes up for. */
-const IGNORED_PING_DECAY = 1 / 25;
 
 /**
  * Records a target's reply to an echo request or an ARP or NDP probe. Returns whether it ends a silence that was long
@@ -42,38 +31,17 @@ export function recordTargetReply(
   to: 'echo' | 'probe',
 ): boolean {
   const target = nic.targets[address];
-  if (target === undefined || target.askedAt === NEVER) {
+  if (target === undefined || target.contact.askedAt === NEVER) {
     countDroppedInput(state, 'target-unasked');
     return false;
   }
+  const { contact, pings, probes } = target;
   recordWitnessReply(target, to, now);
-  const { missed } = target;
-  const isFirst = target.answeredAt === NEVER || target.isDormant === true;
   // A ping that the target ignored is not a lost frame.
-  const mayBeIgnoredPing = to === 'probe' && target.isPingPending === true && !target.isResolved;
-  if (!isFirst && !mayBeIgnoredPing) updateLossEstimate(target, missed, LOST_MAX);
-  // After a miss it is unknown which request this reply answers, so the round-trip time cannot be measured.
-  if (missed === 0 && target.askedAt > target.answeredAt) target.roundTripMs = now - target.askedAt;
-  target.answeredAt = now;
-  target.missed = 0;
-  delete target.isDormant;
-  delete target.isOutdated;
-  if (to === 'echo' || !target.wasBroadcast) target.unicast = 'answered';
-  else if (target.unicast !== undefined) target.unicast = 'doubted';
-  if (to === 'echo') recordEchoReply(target);
-  else if (target.sender === 'unowned') target.answersUnowned = true;
-  else if (target.byProbe && target.sender !== 'borrowed') target.owesProbes = state.nets[nic.net]!.probesPass = true;
-  return isFirst || missed >= env.cluster.timing.pollMisses;
-}
-
-/** Trust in a target's pings grows with each reply, so that an occasional lost one is forgotten. */
-function recordEchoReply(target: PingTargetTracker): void {
-  delete target.isPingPending;
-  target.isResolved = true;
-  if (target.pingsOwed) target.pingsOwed--;
-  if (target.pingsOwed) return;
-  target.shunsEchoes = false;
-  if (target.ignoredPings) target.ignoredPings = Math.max(0, Math.min(target.ignoredPings, 2) - IGNORED_PING_DECAY);
+  const mayBeIgnoredPing = to === 'probe' && pings.isPending === true && !pings.isResolved;
+  if (to === 'echo') recordEchoReply(pings);
+  learnFromReply(probes, state.nets[nic.net]!, to);
+  return recordReply(env, contact, now, !mayBeIgnoredPing);
 }
 
 /**
@@ -94,9 +62,9 @@ export function readTargetReply(
   if (claim === null || !(claim.address in nic.targets)) return null;
   // Any other frame proves only that the inbound direction works.
   const isAnswer = claim.isReply && frame.destination === env.host[nic.nic]?.mac;
-  const { unicast, wasBroadcast } = nic.targets[claim.address]!;
+  const { unicast, last } = nic.targets[claim.address]!.probes;
   const mac = claim.mac ?? frame.source;
-  if (unicast === 'doubted' && wasBroadcast && net.targetMacs?.[claim.address] === mac) return null;
+  if (unicast === 'doubted' && last?.isBroadcast && net.targetMacs?.[claim.address] === mac) return null;
   if (isAnswer || net.targetMacs === undefined) (net.targetMacs ??= {})[claim.address] = mac;
   return isAnswer ? claim.address : null;
 }
@@ -116,14 +84,6 @@ function readClaim(
 }
 
 /**
- * Caps each ping target's count of missed replies at one, so that silence from before a daemon stall, or from before
- * fast (full) polling began, is not counted.
- */
-export function capPingTargetMissCounts(nic: NicState): void {
-  for (const target of Object.values(nic.targets)) target.missed = Math.min(target.missed, 1);
-}
-
-/**
  * Returns whether the network appears to drop ARP or NDP probes: none was answered, although the NIC receives poll
  * frames and a target answers another NIC.
  */
@@ -132,8 +92,9 @@ export function areArpOrNdpProbesFiltered(
   nic: NicState,
   target: PingTargetTracker,
 ): boolean {
-  if (!target.byProbe || target.owesProbes || nic.heardAnyAt === NEVER) return false;
-  if (target.missed < env.cluster.timing.pollMisses && !target.isDormant) return false;
+  const { role } = target.probes;
+  if (role.is === 'holder' || role.isSilenceEvidence || nic.heardAnyAt === NEVER) return false;
+  if (target.contact.missed < env.cluster.timing.pollMisses && !isDormant(target)) return false;
   return state.nets[nic.net]!.nics.some(
     (name) => name !== nic.nic && hasAnsweringPingTarget(env, state.nics[name]!, now),
   );
@@ -142,22 +103,6 @@ export function areArpOrNdpProbesFiltered(
 /** Returns whether any ping target answers through the NIC. Without `now`, the latest result counts however old it is. */
 export function hasAnsweringPingTarget(env: NodeEnvironment, nic: NicState, now?: Ms): boolean {
   return nic.link === 'up' && Object.values(nic.targets).some((target) => isTargetAnswering(env, target, now));
-}
-
-/**
- * Returns whether a ping target is answering. With `now`, the last reply must also be recent: a target that was not
- * probed lately, during a stall or without carrier, has few misses but may be dead.
- */
-export function isTargetAnswering(env: NodeEnvironment, target: PingTargetTracker, now?: Ms): boolean {
-  const { pollMs, pollMisses } = env.cluster.timing;
-  if (target.answeredAt === NEVER || target.isDormant || target.isOutdated) return false;
-  const isRecent = now === undefined || now - lastKnownAnswerAt(target) <= (pollMisses + 1) * pollMs;
-  return target.missed < pollMisses && isRecent;
-}
-
-/** Returns the last time at which the target answered, or was not asked because its previous answer sufficed. */
-export function lastKnownAnswerAt({ answeredAt, presumedAt }: PingTargetTracker): Ms {
-  return Math.max(answeredAt, presumedAt ?? NEVER);
 }
 
 /** Returns the state of the NIC's ping targets. */
@@ -171,7 +116,7 @@ export function pingTargetState(context: HealthContextWithoutActions, net: NetSt
   }
   if (asked.length === 0) return 'not-asked';
   const enough = probesNeeded(context, net, asked);
-  return asked.every((target) => target.isDormant || target.missed >= enough) ? 'silent' : 'not-asked';
+  return asked.every((target) => isDormant(target) || target.contact.missed >= enough) ? 'silent' : 'not-asked';
 }
 
 /**
@@ -186,19 +131,19 @@ export function reportedPingTargetState(
   const { env, now } = context;
   const state = pingTargetState(context, net, nic);
   if (state !== 'answers' || net.polling === 'light') return state;
-  const latest = Object.values(nic.targets).reduce((at, it) => Math.max(at, it.answeredAt), nic.windowFrom);
-  const isPresumed = Object.values(nic.targets).some(({ presumedAt = NEVER }) => presumedAt > latest);
+  const latest = Object.values(nic.targets).reduce((at, it) => Math.max(at, it.contact.answeredAt), nic.windowFrom);
+  const isPresumed = Object.values(nic.targets).some(({ contact }) => (contact.presumedAt ?? NEVER) > latest);
   return isPresumed && now - latest > env.cluster.timing.pollMisses * fullPollIntervalMs(env) ? 'not-asked' : state;
 }
 
 /** Returns whether the target's silence counts as evidence. */
-export function isSilenceEvidence({ byProbe, owesProbes, sender, answersUnowned }: PingTargetTracker): boolean {
-  return !byProbe || (sender === 'unowned' ? answersUnowned === true : owesProbes);
+export function isSilenceEvidence({ probes: { role, last, answersUnowned } }: PingTargetTracker): boolean {
+  return role.is === 'holder' || (last?.sender === 'unowned' ? answersUnowned === true : role.isSilenceEvidence);
 }
 
 /** Returns whether the first echo request may still be waiting for address resolution. */
-function isStillResolving({ answeredAt, byProbe, since }: PingTargetTracker, now: Ms): boolean {
-  return answeredAt === NEVER && !byProbe && now - since < RESOLVED_WITHIN;
+function isStillResolving({ contact, probes }: PingTargetTracker, now: Ms): boolean {
+  return contact.answeredAt === NEVER && probes.role.is === 'holder' && now - contact.since < RESOLVED_WITHIN;
 }
 
 /** Returns whether a target has not been probed for long enough to judge it, so that probing must continue. */
@@ -213,7 +158,7 @@ export function isAwaitingFirstTargetReply(nic: NicState, now: Ms): boolean {
 export function probesNeeded(context: HealthContextWithoutActions, net: NetState, asked: PingTargetTracker[]): number {
   const { env } = context;
   const both = 1 - (1 - worstNetFrameLossRate(context, net)) ** 2;
-  const loss = asked.reduce((worst, target) => Math.max(worst, target.lossHeld), both);
+  const loss = asked.reduce((worst, target) => Math.max(worst, target.contact.lossHeld), both);
   return Math.max(env.cluster.timing.pollMisses + 1, missedFramesThreshold(env, loss));
 }
 
@@ -254,7 +199,7 @@ export function pingTargetEvidence(
   if (judged.length === 0) return 'none';
   // Dormant targets are rarely asked, and one may just have returned. If there are no others, they must stay silent again.
   const enough = probesNeeded(context, net, judged);
-  const isCurrent = judged.some(({ isDormant }) => !isDormant) || judged.every(({ missed }) => missed >= enough);
+  const isCurrent = !judged.every(isDormant) || judged.every(({ contact }) => contact.missed >= enough);
   return own === 'silent' && isCurrent ? 'unreachable' : 'undecided';
 }
 

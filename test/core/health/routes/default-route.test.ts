@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { newPingTargetTracker } from '../../../../src/core/health/targets/target-state.js';
 import type { Action } from '../../../../src/core/action.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
 import { updateDefaultRouteAlarms } from '../../../../src/core/health/routes/default-route.js';
@@ -70,8 +71,9 @@ describe('default route monitoring', () => {
     'a default gateway that is also a ping target raises an alarm only if it stops answering (it %s)',
     (_, missed, alarms) => {
       const { state, pass } = node(['10.77.0.254']);
-      const asked = { since: 0, askedAt: 0, answeredAt: 0, missed, lossNow: 0, lossHeld: 0 };
-      state.nics['eth1']!.targets['10.77.0.254'] = { ...asked, byProbe: true, owesProbes: true, shunsEchoes: false };
+      const target = (state.nics['eth1']!.targets['10.77.0.254'] = newPingTargetTracker(0));
+      Object.assign(target.contact, { askedAt: 0, answeredAt: 0, missed });
+      target.probes.role = { is: 'addressless', isSilenceEvidence: true };
       expect(pass(6000)).toHaveLength(alarms);
     },
   );

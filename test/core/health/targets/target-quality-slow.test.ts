@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { measureTargetPaths, type TargetPath } from '../../../../src/core/health/targets/target-quality.js';
+import { measureTargetPaths, type MeasuredTargetPath } from '../../../../src/core/health/targets/target-quality.js';
 import { ETHERTYPE_POLL, readEtherType } from '../../../../src/core/wire/ethernet.js';
 import { Fabric, seededRandom, type FabricOptions } from '../fabric.js';
 
@@ -24,7 +24,7 @@ class Site extends Fabric {
     this.run(3000);
   }
 
-  row(nic = 'eth0'): TargetPath {
+  row(nic = 'eth0'): MeasuredTargetPath {
     const { env, state } = this.hosts['alpha']!;
     return measureTargetPaths({ env, state, now: this.now }, state.nics[nic]!)[0]!;
   }

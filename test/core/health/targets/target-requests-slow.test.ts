@@ -113,7 +113,7 @@ describe('a ping target that reboots', () => {
     site.run(2000);
     site.drops = isPing;
     const alpha = site.hosts['alpha']!;
-    const waits = (): boolean => alpha.state.nics['eth1']!.targets[ROUTER]!.waitingPace !== undefined;
+    const waits = (): boolean => 'waitingPace' in alpha.state.nics['eth1']!.targets[ROUTER]!.probes.role;
     site.until(2000, waits);
     expect(waits()).toBe(true);
     Object.assign(site, { now: site.now + 1500, requests: [] });
