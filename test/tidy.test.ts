@@ -191,6 +191,25 @@ describe('layers', () => {
   });
 });
 
+test.each([
+  ['takeover', 'evaluation', 'switch/interface-failover.ts'],
+  ['takeover', 'progress', 'switch/progress.ts'],
+  ['takeover', 'outcomes', 'switch/net-change.ts'],
+  ['takeover', 'linkLoss', 'switch/link-loss.ts'],
+  ['takeover', 'hostScripts', 'switch/host-scripts.ts'],
+  ['takeover', 'learning', 'switch/learning.ts'],
+  ['takeover', 'ownAddresses', 'switch/own-addresses.ts'],
+  ['health', 'contact', 'targets/contact.ts'],
+  ['health', 'pings', 'targets/pings.ts'],
+  ['health', 'probes', 'targets/probes.ts'],
+])('in the %s stage, the record %s is written only by %s', (stage, record, owner) => {
+  const write = new RegExp(`delete (\\w+\\.)?${record}\\.|\\b${record}\\.[\\w.]+( (\\?\\?)?= |\\+\\+)|\\.${record} = `);
+  const folder = `src/core/${stage}/${owner.split('/')[0]}/`;
+  const writers = product.filter((path) => path.startsWith(folder) && write.test(textOf(path)));
+  // These two files create the records.
+  expect(writers.filter((path) => !/\/(state|adoption)\.ts$/.test(path))).toEqual([`src/core/${stage}/${owner}`]);
+});
+
 describe('import cycles', () => {
   test('product files have no import cycles, including type-only imports', () => {
     expect(circlesIn(new Map(product.map((path) => [path, importsOf(path).map(({ module }) => module)])))).toEqual([]);

@@ -54,8 +54,8 @@ export function findPackageDownAlarm(node: Node, name: string): Alarm | undefine
 
 /** Returns the interfaces that this node can use for the network. */
 export function ownNics({ cluster, options, state }: Node, net: string): string[] {
-  const { active, refused } = state.takeover.nets[net] ?? {};
-  if (refused === 'locked') return [active!];
+  const known = state.takeover.nets[net];
+  if (known?.evaluation.refused === 'locked') return [known.active];
   const own = cluster.nodes.find(({ name }) => name === options.node)?.nets.find((part) => part.net === net);
   return own === undefined ? [] : [own.primary, ...own.standby];
 }

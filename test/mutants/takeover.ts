@@ -140,8 +140,8 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/switch/adoption.ts',
-        find: '  net.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;',
-        replace: "  net.unfinished = known?.plan?.to === '' ? '' : null;",
+        find: '  net.progress.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;',
+        replace: "  net.progress.unfinished = known?.plan?.to === '' ? '' : null;",
       },
     ],
     caughtBy: ['S7'],
@@ -154,8 +154,8 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/switch/interface-failover.ts',
-        find: '  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);',
-        replace: '  return state.startedAt + 20 * startupGraceMs(env) * Number(net.wasUp);',
+        find: '  return net.evaluation.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);',
+        replace: '  return state.startedAt + 20 * startupGraceMs(env) * Number(net.evaluation.wasUp);',
       },
     ],
     caughtBy: ['L2', 'L6'],

@@ -33,6 +33,9 @@ import { buildSavedFloatingAddresses, listSuppliedAddresses, ownedResourcesInclu
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
 import { initialNetState, type NetState } from './switch/state.js';
+import { abandonChange, pendingChange, stopAwaitingNics } from './switch/progress.js';
+import { abandonMacMove } from './switch/mac-follow.js';
+import { reconfigureFromScratch } from './switch/net-change.js';
 
 interface ApplyContext {
   env: NodeEnvironment;
@@ -98,8 +101,9 @@ function migrateNets(context: ApplyContext, former: readonly NodeNet[]): void {
 }
 
 /** Returns the NICs that hold the network's addresses or are receiving them. */
-function nicsInUse({ active, change, unfinished }: NetState): string[] {
-  return [active, change?.from, change?.to, unfinished].filter((nic) => nic != null);
+function nicsInUse(net: NetState): string[] {
+  const change = pendingChange(net);
+  return [net.active, change?.from, change?.to, net.progress.unfinished].filter((nic) => nic != null);
 }
 
 /**
@@ -134,9 +138,13 @@ function withNewPrimary({ env, state }: ApplyContext, net: NetState, from: strin
 function migrateNet(net: NetState, own: NodeNet): NetState {
   const nics = primaryAndStandbyNics(own);
   // Put the addresses back on the primary if they are on a NIC that no longer belongs to the network.
-  if (nicsInUse(net).some((nic) => !nics.includes(nic)))
-    Object.assign(net, { active: own.primary, unfinished: own.primary, change: null, following: null, retries: 0 });
-  net.unseen = net.unseen.filter((nic) => nics.includes(nic));
+  if (nicsInUse(net).some((nic) => !nics.includes(nic))) {
+    net.active = own.primary;
+    abandonChange(net);
+    abandonMacMove(net);
+    reconfigureFromScratch(net, own.primary);
+  }
+  stopAwaitingNics(net, (nic) => !nics.includes(nic));
   net.portfolio = withConfiguredAddresses(net.portfolio, own);
   net.dirty = true;
   return net;

@@ -8,6 +8,7 @@ import type { Input, NicObservation } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverContext } from './context.js';
 import { addressKey } from './identity.js';
+import { nextActiveNic } from './switch/progress.js';
 
 export const primaryAndStandbyNics = memoizeByObject((own: NodeNet): readonly string[] => [
   own.primary,
@@ -64,7 +65,7 @@ export function describePortMembership(observed: NicObservation): string | null 
 export function activeNicForNet({ env, state }: Pick<TakeoverContext, 'env' | 'state'>, net: string): string | null {
   const known = state.nets[net];
   if (known === undefined) return null;
-  const nic = known.change?.kind === 'switch' ? known.change.to : known.active;
+  const nic = nextActiveNic(known);
   const observed = env.host[nic];
   return observed !== undefined && describePortMembership(observed) === null ? nic : null;
 }

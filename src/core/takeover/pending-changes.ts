@@ -7,6 +7,7 @@
 import type { Action } from '../action.js';
 import type { TakeoverContext } from './context.js';
 import type { KernelChangeRequester, TakeoverState } from './state.js';
+import { pendingChange } from './switch/progress.js';
 
 type HostChange = Pick<Action & { kind: 'change-host' }, 'steps' | 'undo' | 'record'>;
 
@@ -37,7 +38,8 @@ export function joinInterfaceFailover({ state, out }: TakeoverContext): void {
   const last = out.findLast(({ kind }) => kind === 'change-host' || kind === 'persist' || kind === 'observe');
   if (last?.kind !== 'change-host') return;
   const requester = state.pending[last.id];
-  if (requester?.for === 'net' && state.nets[requester.net]?.change?.kind === 'switch') last.reportWithNext = true;
+  const net = requester?.for === 'net' ? state.nets[requester.net] : undefined;
+  if (net && pendingChange(net)?.kind === 'switch') last.reportWithNext = true;
 }
 
 /** Removes a pending change and returns its requester. Returns undefined if this run of the daemon did not request it. */

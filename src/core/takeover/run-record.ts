@@ -12,6 +12,7 @@ import { ownedResourcesAfterSteps, type OwnedResources } from './owned-resources
 import { addressKey, BATON_ADDRESS_PROTOCOL } from './identity.js';
 import { configuredAddressKeys, primaryNicNames } from './own-nets.js';
 import { floatingInterfaceNames } from './floating-interfaces.js';
+import { pendingChange } from './switch/progress.js';
 
 type RecordContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'>;
 
@@ -22,8 +23,11 @@ type RecordContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'>;
 export function buildRunDirectoryRecord({ env, state, now }: RecordContext): RunDirectoryRecord {
   const nets: Record<string, SavedNetState> = {};
   for (const each of Object.values(state.nets)) {
-    const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
-    const unfinished = each.unfinished ?? (each.linkLost === null ? null : active);
+    const { net, active, portfolio, refusedRoutes } = each;
+    const { manual, residents } = each.outcomes;
+    const macs = each.mac.originals;
+    const change = pendingChange(each);
+    const unfinished = each.progress.unfinished ?? (each.linkLoss === null ? null : active);
     const waiting = unfinished === null ? null : { from: active, to: unfinished, cause: 'unfinished' };
     const plan = change ? { from: change.from, to: change.to, cause: change.cause } : waiting;
     nets[net] = {
@@ -69,7 +73,7 @@ export function ownedResourcesIncludingPending(
   { self }: Pick<TakeoverContext['env'], 'self'>,
   { ledger, nets }: TakeoverContext['state'],
 ): OwnedResources {
-  const steps = Object.values(nets).flatMap(({ change }) => change?.steps.filter(adds) ?? []);
+  const steps = Object.values(nets).flatMap((net) => pendingChange(net)?.steps.filter(adds) ?? []);
   return steps.length === 0 ? ledger : ownedResourcesAfterSteps(ledger, steps, primaryNicNames(self));
 }
 

@@ -24,6 +24,7 @@ import { primaryAndStandbyNics } from './own-nets.js';
 import { buildProgramStatuses, programStatuses } from './program/status.js';
 import { lastDrainStatuses } from './relay/drain-result.js';
 import { drainStatuses } from './relay/drain.js';
+import { pendingChange } from './switch/progress.js';
 import type { TakeoverState } from './state.js';
 import type { Package } from '../../config/cluster.js';
 
@@ -56,9 +57,9 @@ export function status(
     decisions: state.decisions,
     nics: Object.fromEntries(configuredNicNames(env.self).map((nic) => [nic, nicStatus(env, state, nic)])),
     nets: Object.fromEntries(
-      Object.values(state.nets).map(({ net, active, change, switches }) => [
-        net,
-        { carrier: active, switching: change?.kind === 'switch', switches },
+      Object.values(state.nets).map((net) => [
+        net.net,
+        { carrier: net.active, switching: pendingChange(net)?.kind === 'switch', switches: net.outcomes.switches },
       ]),
     ),
     dropped: { ...state.dropped, ...state.announcer.dropped },
@@ -92,7 +93,9 @@ function macsOn(env: NodeEnvironment, state: TakeoverState, nic: string): NonNul
     .filter(({ of }) => of === 'floating')
     .map(({ mac, use }) => ({ mac, of: 'floating', use }) as const);
   const observed = env.host[nic];
-  const nets = Object.entries(state.nets).filter(([, net]) => nic in net.macs && net.macs[nic]?.mac !== observed?.mac);
+  const nets = Object.entries(state.nets).filter(
+    ([, net]) => nic in net.mac.originals && net.mac.originals[nic]?.mac !== observed?.mac,
+  );
   const moved = nets.flatMap(([name]) =>
     observed ? ({ mac: observed.mac, of: 'net', net: name, use: 'mac' } as const) : [],
   );

@@ -43,13 +43,14 @@ import {
   nextShutdownStepAt,
 } from './stopping.js';
 import { adoptNetAtStartup, cleanUpUnconfiguredNics } from './switch/adoption.js';
-import { finishNetChange } from './switch/net-change.js';
+import { finishNetChange, reconfigureFromScratch } from './switch/net-change.js';
 import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';
 import { canSkipNetEvaluation, failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
 import { expireNicLocks, handleNicOperatorRequest } from './switch/operator.js';
 import { trackLeasedAddresses } from './switch/leased-addresses.js';
 import { recordClaimOfOwnAddress } from './switch/own-addresses.js';
 import { recordCarrierLoss } from './switch/link-loss.js';
+import { pendingChange, stopAwaitingNics, unobservedNics } from './switch/progress.js';
 
 export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   const { env, state, now, out } = context;
@@ -119,7 +120,8 @@ function evaluateNets(context: TakeoverContext, input: Input): boolean {
   }
   if (!looked) return false;
   state.lookAt = null;
-  for (const { lookAt } of Object.values(state.nets)) {
+  for (const { evaluation } of Object.values(state.nets)) {
+    const { lookAt } = evaluation;
     if (lookAt !== null && (state.lookAt === null || lookAt < state.lookAt)) state.lookAt = lookAt;
   }
   return true;
@@ -223,7 +225,7 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
     const net = state.nets[own.net];
     if (!net || !primaryAndStandbyNics(own).some((nic) => looked.includes(nic))) continue;
     net.dirty = true;
-    net.unseen = net.unseen.filter((nic) => !looked.includes(nic));
+    stopAwaitingNics(net, (nic) => looked.includes(nic));
   }
   if (state.ready) {
     trackLeasedAddresses(context, looked);
@@ -274,11 +276,8 @@ function markReplacedNics(context: TakeoverContext, nics: (Input & { kind: 'host
     const known = state.settingsDone.find((key) => key.startsWith(`${nic} `));
     if (known === undefined || known === `${nic} ${ifindex}`) continue;
     forgetFloatingAddressesOnNic(context, nic);
-    for (const net of Object.values(state.nets)) {
-      if (net.active !== nic || net.change) continue;
-      net.unfinished = nic;
-      net.retries = 0;
-    }
+    for (const net of Object.values(state.nets))
+      if (net.active === nic && pendingChange(net) === null) reconfigureFromScratch(net, nic);
   }
 }
 
@@ -327,8 +326,10 @@ function announcedMac(context: TakeoverContext, nic: string, address: string): s
   const floating = findFloatingAddressOn(context.env, nic, address);
   if (floating?.mac !== undefined && targetInterfaceFor(context, floating) !== nic) return floating.mac;
   // Use the MAC that an interface failover has just set, because the last reading of the NIC does not show it yet.
-  const fresh = Object.values(context.state.nets).find((net) => net.active === nic && net.unseen.includes(nic));
-  return fresh?.macSet ?? undefined;
+  const fresh = Object.values(context.state.nets).find(
+    (net) => net.active === nic && unobservedNics(net).includes(nic),
+  );
+  return fresh?.mac.lastSet ?? undefined;
 }
 
 /**
@@ -342,6 +343,7 @@ function isOurs(context: TakeoverContext, nic: string, address: string): boolean
   const net = Object.values(state.nets).find(
     (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),
   );
-  if (!net || (net.change?.kind === 'switch' && net.change.from === nic)) return false;
-  return net.unseen.length > 0 || (env.host[nic]?.addresses.some(({ local }) => local === address) ?? false);
+  const change = net && pendingChange(net);
+  if (!net || (change?.kind === 'switch' && change.from === nic)) return false;
+  return unobservedNics(net).length > 0 || (env.host[nic]?.addresses.some(({ local }) => local === address) ?? false);
 }

@@ -29,6 +29,7 @@ import type { DaemonShutdownCleanup, DaemonShutdownProgress } from './state.js';
 import { beginNetChange } from './switch/net-change.js';
 import { isPrimaryFitForFailback } from './switch/nic-selection.js';
 import type { NetState } from './switch/state.js';
+import { isNetBusy } from './switch/progress.js';
 
 /** The time to wait for two rounds of announcements, of which the second is sent after 200 ms. */
 const FINAL_ANNOUNCEMENTS_MS: Ms = 250;
@@ -93,7 +94,7 @@ function failBackToPrimaries(context: TakeoverContext, stopping: DaemonShutdownP
     const net = state.nets[own.net];
     if (!net) continue;
     const primary = env.host[own.primary];
-    if (net.change || net.following || net.unseen.length > 0) waiting = true;
+    if (isNetBusy(net)) waiting = true;
     else if (
       net.active !== own.primary &&
       primary &&
@@ -119,7 +120,7 @@ function failBackToPrimaries(context: TakeoverContext, stopping: DaemonShutdownP
 
 function canFailBack(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
   const { locks } = context.state;
-  return net.unsuitable === null && !locks[net.active] && isPrimaryFitForFailback(context, own, net);
+  return net.evaluation.unsuitable === null && !locks[net.active] && isPrimaryFitForFailback(context, own, net);
 }
 
 /** Returns the NICs whose networks are all back on their primaries. The NICs of other networks keep what they need. */

@@ -108,7 +108,7 @@ function reportStrandedNets({ env, state, now, health, membership }: TakeoverSta
     if (net === undefined) continue;
     const isStranded =
       nicVerdict(health, net.active).health === 'down'
-        ? net.refused != null && isNetUp(env, health, env.self.name, own.net)
+        ? net.evaluation.refused != null && isNetUp(env, health, env.self.name, own.net)
         : withholdsAddressAfterLinkLoss({ env, state, now }, net);
     if (isStranded) stranded.push(index);
   }

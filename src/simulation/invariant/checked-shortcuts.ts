@@ -45,7 +45,7 @@ function forgetEvaluations({ membership, packages, takeover, change }: NodeState
   Object.assign(packages, { lookedAt, pausedSince, dueAt, rest: rest && { ...rest, own: [], all: [] } });
   takeover.floating.facts = [];
   takeover.floating.lastPermission = null;
-  for (const net of Object.values(takeover.nets)) net.lookAt = -Infinity;
+  for (const net of Object.values(takeover.nets)) net.evaluation.lookAt = -Infinity;
   change.isBusy = true;
 }
 

@@ -90,7 +90,7 @@ export class TimelyNicFailoverInvariant implements Invariant {
       !this.#lab.activeFaults.every(({ fault }) => fault === 'small-frames')
     )
       return false;
-    const isChosen = this.#lab.network.daemons.get(node)?.node?.state.takeover.nets[net]?.manual;
+    const isChosen = this.#lab.network.daemons.get(node)?.node?.state.takeover.nets[net]?.outcomes.manual;
     if (isChosen || this.#facts.cluster.nets.find(({ name }) => name === net)?.quality?.reportOnly) return false;
     const better = nics.filter((nic) => isLinkWorking(nic) && passesLargeFrames(nic));
     const hasWitnessNode = this.#facts.cluster.nodes.some(({ name, nets }) => {
@@ -107,9 +107,11 @@ export class TimelyNicFailoverInvariant implements Invariant {
     if (daemon.node === null) return true;
     const { stopping, locks, unfit, nets } = daemon.node.state.takeover;
     const net = nets[name];
-    if (stopping !== null || on.name in locks || net === undefined || net.unsuitable !== null) return false;
+    if (stopping !== null || on.name in locks || net === undefined || net.evaluation.unsuitable !== null) return false;
     const now = daemon.now();
-    return now >= net.retryAt && better.some((nic) => !(nic.name in locks) && now >= (unfit[nic.name]?.until ?? 0));
+    return (
+      now >= net.outcomes.retryAt && better.some((nic) => !(nic.name in locks) && now >= (unfit[nic.name]?.until ?? 0))
+    );
   }
 }
 

@@ -17,7 +17,8 @@ import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-hea
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
-import { groupFieldsByMechanism } from './flat-records.js';
+import { convertFlatNets } from './flat-nets.js';
+import { convertFlatTargets } from './flat-targets.js';
 import { upgradeAlarm } from '../../client/released-status.js';
 
 /** Migrates `state` in place and returns it. */
@@ -28,7 +29,8 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
     gatherPending(state.takeover);
   }
   convertHolds(state, options);
-  groupFieldsByMechanism(state);
+  convertFlatNets(state);
+  convertFlatTargets(state);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };
@@ -123,7 +125,7 @@ function renameFieldsOf020({ membership, packages, takeover, change, jobs }: Nod
   move(takeover.floating, 'lastMandate', 'lastPermission');
   for (const net of Object.values(takeover.nets)) {
     move(net, 'mending', 'repairs');
-    if (net.following) move(net.following, 'wish', 'request');
+    if ('following' in net && net.following) move(net.following, 'wish', 'request');
   }
   // A recording of 0.1.0 lacks the reconfig stage.
   if (change !== undefined) move(change, 'errands', 'pendingRequests');

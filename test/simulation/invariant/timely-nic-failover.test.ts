@@ -43,8 +43,8 @@ it.each<[string, (state: TakeoverState) => void, (state: TakeoverState) => void]
   ['the only standby is locked', ({ locks }) => (locks['eth1'] = LOCK), ({ locks }) => delete locks['eth1']],
   [
     'the net is not served',
-    ({ nets }) => (nets['public']!.unsuitable = 'eth0 is a port of the bridge br0'),
-    ({ nets }) => (nets['public']!.unsuitable = null),
+    ({ nets }) => (nets['public']!.evaluation.unsuitable = 'eth0 is a port of the bridge br0'),
+    ({ nets }) => (nets['public']!.evaluation.unsuitable = null),
   ],
   // This condition expires by itself.
   [

@@ -4,6 +4,7 @@ import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/p
 import type { LagPort, Ms, Neighbour } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
+import type { LossEstimate } from '../poller/loss-estimate.js';
 import type { PingTargetTracker } from '../targets/target-state.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
@@ -28,12 +29,6 @@ export interface NicHealthVerdict {
    * hold that follows. `cleaner` lists the local NICs to which they should move now.
    */
   loss?: { state: 'lossy'; cleaner: string[] } | { state: 'held'; hold: Hold };
-}
-
-/** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
-export interface LossEstimate {
-  lossNow: number;
-  lossHeld: number;
 }
 
 /** The receiving NIC's record of the poll frames from one sender. */

@@ -9,13 +9,8 @@ import type { Ms } from '../../input.js';
 import { nicsWithCarrier, NEVER, nicKey, nodeOf, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/nic-state.js';
 import { reportedPingTargetState } from '../targets/target.js';
-import {
-  updateLossEstimate,
-  fullPollIntervalMs,
-  pollGraceMs,
-  worstRecordedFrameLossRate,
-  worstNicFrameLossRate,
-} from './window.js';
+import { updateLossEstimate } from './loss-estimate.js';
+import { fullPollIntervalMs, pollGraceMs, worstRecordedFrameLossRate, worstNicFrameLossRate } from './window.js';
 
 /**
  * Records a test frame (poll frame) that a NIC received. Returns whether the NIC had received nothing from that sender

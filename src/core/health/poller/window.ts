@@ -8,17 +8,14 @@
  */
 import type { NodeEnvironment } from '../../environment.js';
 import type { Ms } from '../../input.js';
-import type { NetState, NicState, PollReceptionFromSender, LossEstimate } from '../interfaces/nic-state.js';
+import type { NetState, NicState, PollReceptionFromSender } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
+import { lossRateAfter } from './loss-estimate.js';
 
 const FALSE_ALARM = 1e-9;
 /** The loss rate below which three misses are enough, because 0.0009^3 < 1e-9. */
 const LOSS_MIN = 9e-4;
 const LOSS_MAX = 0.9;
-/** The weight of one frame in the moving average `lossNow`, which thus covers about sixteen frames. */
-const GAIN = 1 / 16;
-/** The decay factor per frame, with which `lossHeld` halves in 500 frames. */
-const FORGET = 0.5 ** (1 / 500);
 
 /**
  * Returns the interval between test frames while a fault is suspected (full polling), when they are sent at four times
@@ -40,17 +37,6 @@ export function missedFramesThreshold(env: NodeEnvironment, loss: number): numbe
 }
 
 /**
- * Updates a loss estimate when a frame arrives after `lost` missing ones. More than `lostMax` count as an outage, not
- * as random loss.
- */
-export function updateLossEstimate(loss: LossEstimate, lost: number, lostMax: number): void {
-  if (lost > lostMax) return;
-  for (let i = 0; i < lost; i++) loss.lossNow += (1 - loss.lossNow) * GAIN;
-  loss.lossHeld = Math.max(loss.lossNow, loss.lossHeld * FORGET);
-  loss.lossNow -= loss.lossNow * GAIN;
-}
-
-/**
  * Returns the rate at which frames from one sender are lost, counting the frames that are overdue now. Overdue frames
  * are not counted if there are so many that the sender is gone, or if the sender has been silent since fast polling
  * began and may be the faulty NIC.
@@ -64,7 +50,7 @@ function pairLoss(
   const fullMs = fullPollIntervalMs(env);
   const missing = Math.floor((now - reception.at - fullMs / 2) / fullMs);
   if (missing < 1 || missing >= env.cluster.timing.pollMisses) return reception.lossHeld;
-  return Math.max(reception.lossHeld, 1 - (1 - reception.lossNow) * (1 - GAIN) ** missing);
+  return lossRateAfter(reception, missing);
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { NodeEnvironment } from '../../environment.js';
 import type { Ms } from '../../input.js';
 import type { NicState } from '../interfaces/nic-state.js';
-import { updateLossEstimate } from '../poller/window.js';
+import { updateLossEstimate } from '../poller/loss-estimate.js';
 import { NEVER } from '../state.js';
 import type { PingTargetTracker, TargetContact } from './target-state.js';
 

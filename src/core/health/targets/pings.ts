@@ -12,7 +12,8 @@ import { NEVER, type HealthContext } from '../state.js';
 import { recordRequest, RESOLVED_WITHIN } from './contact.js';
 import { openTargetRequest } from './target-loss.js';
 import { admitRequest } from './target-rate.js';
-import type { PingTargetTracker, TargetPath, TargetPings } from './target-state.js';
+import type { TargetPath } from './target-path.js';
+import type { PingTargetTracker, TargetPings } from './target-state.js';
 
 /** The pause in the pings to a target that answers ARP or NDP but not every ping. */
 const PING_REST_MS: Ms = 10_000;

@@ -20,7 +20,8 @@ import { isDormant, isTargetAnswering, recordRequest } from './contact.js';
 import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
 import { openTargetRequest } from './target-loss.js';
 import { admitRequest } from './target-rate.js';
-import type { AddresslessRole, RequestPace, RequestSender, TargetPath, TargetProbes } from './target-state.js';
+import type { TargetPath } from './target-path.js';
+import type { AddresslessRole, RequestPace, RequestSender, TargetProbes } from './target-state.js';
 
 /** A reply proves that the target has its address only for this long, which matters after a stall. */
 const FRESH_REPLY_MS: Ms = 100;

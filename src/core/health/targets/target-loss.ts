@@ -22,7 +22,8 @@ import { lossRatio, QUEUE_MS, sumTallies } from '../quality/reception.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { isDormant } from './contact.js';
 import { recordTargetRoundTrip } from './target-latency.js';
-import type { PingTargetTracker, Request, RequestKind, TargetPath, TargetQuality } from './target-state.js';
+import type { TargetPath } from './target-path.js';
+import type { PingTargetTracker, Request, RequestKind, TargetQuality } from './target-state.js';
 
 /** One train is sent in each sample, or in every fourth once the loss is proven. */
 const TRAIN = { pings: 5, samplesWhileLossy: 4 };

@@ -37,7 +37,8 @@ import {
   updateRole,
 } from './probes.js';
 import { advanceTargetMeasurement, discardOpenMeasurements, needsTargetProbes } from './target-loss.js';
-import { newPingTargetTracker, type AddresslessRole, type RequestPace, type TargetPath } from './target-state.js';
+import { newPingTargetTracker, type TargetPath } from './target-path.js';
+import type { AddresslessRole, RequestPace } from './target-state.js';
 import { hasAnsweringPingTarget, probesNeeded, targetAnswersElsewhere } from './target.js';
 
 /** A request to send an ARP request or a neighbor solicitation. */

@@ -1,8 +1,7 @@
 /** Defines what a NIC knows about one ping target. Each part is written only by the file that it names. */
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
-import type { LossEstimate, NicState } from '../interfaces/nic-state.js';
-import { NEVER } from '../state.js';
+import type { LossEstimate } from '../poller/loss-estimate.js';
 
 export interface PingTargetTracker {
   /** Whether the target answers, by any kind of request (`contact.ts`). */
@@ -15,22 +14,6 @@ export interface PingTargetTracker {
   witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
   /** The measurement of loss and round-trip time (`target-loss.ts`). It is absent before the first request. */
   quality?: TargetQuality;
-}
-
-export function newPingTargetTracker(now: Ms): PingTargetTracker {
-  return {
-    contact: { phase: 'current', since: now, askedAt: NEVER, answeredAt: NEVER, missed: 0, lossNow: 0, lossHeld: 0 },
-    pings: { trust: { is: 'trusted', ignored: 0 } },
-    probes: { role: { is: 'holder' } },
-  };
-}
-
-/** One ping target as seen from one NIC. */
-export interface TargetPath {
-  nic: NicState;
-  observed: NicObservation;
-  address: string;
-  target: PingTargetTracker;
 }
 
 export interface TargetContact extends LossEstimate {

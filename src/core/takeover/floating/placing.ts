@@ -178,7 +178,7 @@ function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found
     const { admin, addresses } = env.host[net.active]!;
     // Without the subnet's route, the kernel would also refuse the routes that were lost with the link.
     const isPromoted = !inSubnet.some((own) => addresses.some(({ local }) => local === own.local));
-    return !admin || (isPromoted && net.linkLost !== null);
+    return !admin || (isPromoted && net.linkLoss !== null);
   }
   delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
   return sharesSubnet || env.jobs[floating.package]?.state === 'running';
@@ -190,7 +190,7 @@ export function withholdsAddressAfterLinkLoss(
   net: NetState,
 ): boolean {
   const { env, now } = context;
-  if (net.linkLost === null || !isWaitingForHostScripts(net, now)) return false;
+  if (net.linkLoss === null || !isWaitingForHostScripts(net, now)) return false;
   const mayBeInKernel = kernelAddressLookup(context);
   return floatingAddresses(env.cluster).some(
     (it) => it.net === net.net && env.jobs[it.package]?.state === 'running' && !mayBeInKernel([it]),

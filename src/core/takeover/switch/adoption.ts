@@ -18,7 +18,7 @@ import { ARP_IGNORE_SYSCTL, sysctlStep } from '../settings.js';
 import { nicOfStep } from './net-change.js';
 import { readNetConfigFromNic, withConfiguredAddresses } from './learning.js';
 import { addressesOfNet, withCurrentLeases } from './leased-addresses.js';
-import { probeForAbsentAddresses } from './own-addresses.js';
+import { probeForAbsentAddresses, setAddressesOwed } from './own-addresses.js';
 import { type NetState, NO_PREEXISTING_NIC_CONFIG } from './state.js';
 
 export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: NetState): void {
@@ -26,16 +26,16 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
   const saved = state.run?.nets[own.net];
   const known = saved && matchesConfiguration(saved, own) ? saved : undefined;
   net.active = known ? (known.plan?.from ?? known.carrier) : nicWithMostAddresses(context, own);
-  net.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;
-  net.manual = known?.manual ?? false;
-  net.macs = { ...known?.macs };
+  net.progress.unfinished = known?.plan ? (known.plan.to in env.host ? known.plan.to : known.plan.from) : null;
+  net.outcomes.manual = known?.manual ?? false;
+  net.mac.originals = { ...known?.macs };
   net.refusedRoutes = (known?.refusedRoutes ?? []).map((refused) => ({ ...refused, until: now }));
-  net.residents = (known?.carrier === net.active ? known.residents : undefined) ?? NO_PREEXISTING_NIC_CONFIG;
+  net.outcomes.residents = (known?.carrier === net.active ? known.residents : undefined) ?? NO_PREEXISTING_NIC_CONFIG;
   const observed = env.host[net.active];
   const found = observed ? readNetConfigFromNic(context, own, net, observed) : emptyNicConfig(now);
   // The kernel's state is trusted if the primary interface is active and has carrier. A primary without a link may have
   // had its addresses removed.
-  const trustsKernel = observed?.carrier === true && net.active === own.primary && net.unfinished === null;
+  const trustsKernel = observed?.carrier === true && net.active === own.primary && net.progress.unfinished === null;
   const config =
     known && !trustsKernel
       ? withCurrentLeases(context, own, withoutFloatingAddresses(context, known.portfolio))
@@ -82,7 +82,7 @@ export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
     ...putBack.map((record) => sysctlStep(record, record.original)),
   ];
   if (steps.length === 0) return;
-  if (addresses.some(isUnconfigured)) for (const net of Object.values(state.nets)) net.owesAddresses = true;
+  if (addresses.some(isUnconfigured)) for (const net of Object.values(state.nets)) setAddressesOwed(net, true);
   const nics = [...new Set(steps.map(nicOfStep))];
   state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(env.self));
   state.ledger.settings = settings.filter((record) => !putBack.includes(record));

@@ -20,9 +20,13 @@ const SLOW_IFDOWN_DURATION_MS: Ms = 10_000;
 
 /**
  * Records whether the primary interface lacks permanent addresses that it should have, and whether it was set
- * administratively down.
+ * administratively down. The result says whether the last of the missing addresses has just returned.
  */
-export function detectIfdownOnPrimaryNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
+export function detectIfdownOnPrimaryNic(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+): 'addresses-returned' | null {
   const { env, now } = context;
   const primary = env.host[own.primary];
   const isOnPrimary = net.active === own.primary;
@@ -32,27 +36,32 @@ export function detectIfdownOnPrimaryNic(context: TakeoverContext, own: NodeNet,
       ? nicConfigApplicableToTarget(net.portfolio, primary).addresses.filter(({ validS }) => validS === undefined)
       : [];
   const lacking = wanted.filter((address) => !there.has(addressKey(address)));
-  if (lacking.length === 0) {
-    // `ifup` adds routes after the last address, so restart the wait for the routes now that all addresses are back.
-    if (net.strippedAt !== undefined && net.linkLost?.backAt != null) net.linkLost = { backAt: now, looked: false };
-    delete net.strippedAt;
-  } else if (net.served || primary?.admin === false || lacking.length < wanted.length) net.strippedAt ??= now;
+  const haveReturned = lacking.length === 0 && net.hostScripts.strippedAt !== undefined;
+  if (lacking.length === 0) delete net.hostScripts.strippedAt;
+  else if (net.repairs.wasComplete || primary?.admin === false || lacking.length < wanted.length)
+    net.hostScripts.strippedAt ??= now;
   const { health, reason } = context.verdict(own.primary);
   // Detect an `ifdown` and `ifup` so quick that the link was never seen down: addresses are missing although there is
   // carrier. A network daemon would remove them only after the carrier is gone.
-  const wasBounced = isOnPrimary && health === 'down' && primary?.carrier === true && net.strippedAt !== undefined;
-  if (primary?.admin === false || reason === 'admin' || wasBounced) net.expectsIfup = true;
-  else if (isOnPrimary && net.linkLost === null) delete net.expectsIfup;
+  const wasBounced =
+    isOnPrimary && health === 'down' && primary?.carrier === true && net.hostScripts.strippedAt !== undefined;
+  if (primary?.admin === false || reason === 'admin' || wasBounced) net.hostScripts.expectsIfup = true;
+  else if (isOnPrimary && net.linkLoss === null) delete net.hostScripts.expectsIfup;
+  return haveReturned ? 'addresses-returned' : null;
+}
+
+export function recordRestoredAddresses(net: NetState, addresses: string[], at: Ms): void {
+  net.hostScripts.restored = { at, addresses };
 }
 
 /**
  * Returns the time until which baton leaves it to the host's network scripts to restore the active interface's missing
  * addresses. It is Infinity while the link is down, and null if no address is missing.
  */
-export function hostScriptsWaitUntil({ strippedAt, linkLost }: NetState): Ms | null {
+export function hostScriptsWaitUntil({ hostScripts: { strippedAt }, linkLoss }: NetState): Ms | null {
   if (strippedAt === undefined) return null;
-  if (linkLost === null) return strippedAt + IFDOWN_DURATION_MS;
-  return linkLost.backAt === null ? Infinity : linkLost.backAt + IFUP_DURATION_MS;
+  if (linkLoss === null) return strippedAt + IFDOWN_DURATION_MS;
+  return linkLoss.is === 'down' ? Infinity : linkLoss.backAt + IFUP_DURATION_MS;
 }
 
 export function isWaitingForHostScripts(net: NetState, now: Ms): boolean {
@@ -69,8 +78,8 @@ export function planRemovalOfRestoredAddresses(
   { nic, addresses }: NicObservation,
 ): KernelChangePlan {
   const plan = new KernelChangePlan();
-  const { restored } = net;
-  delete net.restored;
+  const { restored } = net.hostScripts;
+  delete net.hostScripts.restored;
   if (restored === undefined || now - restored.at > SLOW_IFDOWN_DURATION_MS) return plan;
   for (const address of addresses.filter(({ local }) => restored.addresses.includes(local)).reverse())
     plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });

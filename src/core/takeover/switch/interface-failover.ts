@@ -23,12 +23,7 @@ import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../identity.js';
 import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';
-import {
-  beginNetChange,
-  NET_CHANGE_TIMEOUT_MS,
-  NIC_OBSERVATION_TIMEOUT_MS,
-  checkNetChangeTimeouts,
-} from './net-change.js';
+import { beginNetChange, endManualChoice, netChangeTimeoutAt, checkNetChangeTimeouts } from './net-change.js';
 import {
   type ActiveNicDecision,
   chooseActiveNic,
@@ -39,20 +34,33 @@ import {
 } from './nic-selection.js';
 import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
 import { hostConfigurationEndsAt } from './late-config.js';
-import { dhcpAddressOn, learnNicConfig, learnNextHopsViaOtherNets, nextNicConfigRemovalSettlesAt } from './learning.js';
+import {
+  dhcpAddressOn,
+  learnNicConfig,
+  learnNextHopsViaOtherNets,
+  nextNicConfigRemovalSettlesAt,
+  forgetMissingItems,
+} from './learning.js';
 import {
   popFailoverRequestAfterMacTest,
   hasMisplacedMac,
   standbyCarrierDeadline,
   cancelFailoverIfStandbyFailed,
 } from './mac-follow.js';
-import { ownAddressDeadlines, watchOwnAddresses } from './own-addresses.js';
+import { ownAddressDeadlines, watchOwnAddresses, setAddressesOwed } from './own-addresses.js';
 import { removeFormerOwnAddresses, withdrawLeasedAddresses } from './renumbering.js';
 import { repairNicConfigIfNeeded } from './repair.js';
 import { routesRefusedOn } from './refused-routes.js';
-import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
+import {
+  markLinkLost,
+  restoreAfterLinkLoss,
+  linkLossRestoreAt,
+  removeRestoredAddresses,
+  restartWaitForRoutes,
+} from './link-loss.js';
 import type { NetState } from './state.js';
 import { onlyMonitors } from '../involvement.js';
+import { isNetBusy, setUnfinished } from './progress.js';
 
 const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
 
@@ -67,11 +75,11 @@ export function canSkipNetEvaluation(
   { health, reason, loss }: NicHealthVerdict,
   input: Input,
 ): boolean {
-  if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0) return false;
-  if (net.lookAt !== null && net.lookAt <= now) return false;
-  if (health === 'down' || health !== net.health || (reason ?? '') !== net.reason) return false;
+  if (net.dirty || isNetBusy(net)) return false;
+  if (net.evaluation.lookAt !== null && net.evaluation.lookAt <= now) return false;
+  if (health === 'down' || health !== net.evaluation.health || (reason ?? '') !== net.evaluation.reason) return false;
   const dependsOnOtherVerdicts =
-    net.active !== own.primary || net.manual || (loss?.state === 'lossy' && loss.cleaner.length > 0);
+    net.active !== own.primary || net.outcomes.manual || (loss?.state === 'lossy' && loss.cleaner.length > 0);
   // A loss test brings a thousand probes a second, and none changes a verdict. Evaluating each would delay the heartbeats.
   return !dependsOnOtherVerdicts || (input.kind === 'frame-received' && isLinkProbeFrame(input.bytes));
 }
@@ -79,44 +87,45 @@ export function canSkipNetEvaluation(
 export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeNet, net: NetState): void {
   checkNetChangeTimeouts(context, net);
   cancelFailoverIfStandbyFailed(context, own, net);
-  if (net.following) {
+  if (net.mac.move) {
     const request = popFailoverRequestAfterMacTest(context, own, net);
     if (request) beginNetChange(context, own, net, request);
   }
-  if (!net.change && !net.following && net.unseen.length === 0) {
+  if (!isNetBusy(net)) {
     checkSuitability(context, own, net);
     watchOwnAddresses(context, own, net);
     if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
     const { health, reason } = context.verdict(net.active);
-    if (health !== 'down' && context.env.host[net.active]?.carrier) net.wasUp = true;
-    if (net.unsuitable === null) act(context, own, net);
+    if (health !== 'down' && context.env.host[net.active]?.carrier) net.evaluation.wasUp = true;
+    if (net.evaluation.unsuitable === null) act(context, own, net);
     else if (!withdrawLeasedAddresses(context, own, net)) net.dirty = false;
-    net.health = health;
-    net.reason = reason ?? '';
+    net.evaluation.health = health;
+    net.evaluation.reason = reason ?? '';
   }
-  net.lookAt = nextEvaluationAt(context, own, net);
+  net.evaluation.lookAt = nextEvaluationAt(context, own, net);
 }
 
 function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, state, now } = context;
   const verdict = context.verdict(net.active);
-  if (net.active === own.primary && verdict.loss?.state !== 'lossy') net.manual = false;
-  detectIfdownOnPrimaryNic(context, own, net);
+  if (net.active === own.primary && verdict.loss?.state !== 'lossy') endManualChoice(net);
+  if (detectIfdownOnPrimaryNic(context, own, net) === 'addresses-returned') restartWaitForRoutes(net, now);
   // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
-  const hasDied = verdict.health === 'down' && net.health !== 'down';
-  if (now < net.retryAt && !hasDied) return;
+  const hasDied = verdict.health === 'down' && net.evaluation.health !== 'down';
+  if (now < net.outcomes.retryAt && !hasDied) return;
   const active = env.host[net.active];
   if (active?.admin === false) markLinkLost(context, net);
   // Postpone configuring the active interface while it is set down, because it accepts no routes then, and while `ifup`
   // may still be configuring it.
-  const isAwaited = active?.admin === false || (net.active === own.primary && net.expectsIfup && net.linkLost !== null);
-  const isSetDown = net.unfinished === net.active && isAwaited;
+  const isAwaited =
+    active?.admin === false || (net.active === own.primary && net.hostScripts.expectsIfup && net.linkLoss !== null);
+  const isSetDown = net.progress.unfinished === net.active && isAwaited;
   const inGrace = verdict.health === 'down' && now < graceUntil(context, net);
   const choice: ActiveNicDecision = state.stopping || inGrace ? { do: 'stay' } : chooseActiveNic(context, own, net);
   // Allow a failover away from an active interface that has failed, even if baton has not finished configuring it.
-  const isLeaving = net.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
-  if (net.unfinished !== null && !isSetDown && !isLeaving)
-    return completeUnfinishedMove(context, own, net, net.unfinished);
+  const isLeaving = net.progress.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
+  if (net.progress.unfinished !== null && !isSetDown && !isLeaving)
+    return completeUnfinishedMove(context, own, net, net.progress.unfinished);
   if (inGrace) return;
   if (choice.do === 'switch') return switchTo(context, own, net, choice.to, choice.cause, choice.evidence);
   reportRefusal(context, net, choice);
@@ -124,7 +133,7 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (!hasLink) markLinkLost(context, net);
   if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
   if (!hasLink || verdict.health === 'down') {
-    net.missingSince = {};
+    forgetMissingItems(net);
     // The ping targets of a routed network may be silent only because the route to them was lost with the link.
     if (hasLink && isRoutedNet(env.cluster, net.net)) restoreAfterLinkLoss(context, own, net, active);
     return;
@@ -133,15 +142,13 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (restoreAfterLinkLoss(context, own, net, active)) return;
   if (repairNicConfigIfNeeded(context, own, net, active)) return;
   if (removeFormerOwnAddresses(context, own, net, active) || withdrawLeasedAddresses(context, own, net)) return;
-  if (net.linkLost === null && net.strippedAt === undefined) delete net.owesAddresses;
+  if (net.linkLoss === null && net.hostScripts.strippedAt === undefined) setAddressesOwed(net, false);
   if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
   // While a repair is delayed, the interface may show the other program's changes, which must not be recorded.
   if (verdict.health === 'up' && now >= net.repairs.holdUntil) {
     if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);
     net.dirty = false;
-  } else {
-    net.missingSince = {};
-  }
+  } else forgetMissingItems(net);
 }
 
 function switchTo(
@@ -172,14 +179,15 @@ function switchTo(
 function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: NetState, to: string): void {
   const target = context.env.host[to];
   if (!target) {
-    net.unfinished = null;
+    setUnfinished(net, null);
     net.dirty = true;
     return;
   }
   const kind = to === net.active ? 'mend' : 'switch';
   // If the kernel rejected the whole configuration, the addresses that baton manages are restored first.
   const isAlive = target.carrier && context.verdict(to).health !== 'down';
-  if (kind === 'mend' && net.retries > 0 && isAlive && repairNicConfigIfNeeded(context, own, net, target)) return;
+  if (kind === 'mend' && net.outcomes.retries > 0 && isAlive && repairNicConfigIfNeeded(context, own, net, target))
+    return;
   const request = {
     kind,
     to: target,
@@ -188,20 +196,20 @@ function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: Net
     evidence: {},
     operator: null,
   } as const;
-  if (!beginNetChange(context, own, net, request)) net.unfinished = null;
+  if (!beginNetChange(context, own, net, request)) setUnfinished(net, null);
 }
 
 function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNicDecision): void {
   // A link monitor has nothing to fail over to, and reports the interface that is down like any other.
   if (choice.do !== 'refuse' || onlyMonitors(context.env)) {
-    net.refused = null;
+    net.evaluation.refused = null;
     clearTakeoverAlarm(context, `refused ${net.net}`);
     return;
   }
   const facts = { net: net.net, from: net.active, why: choice.why };
   raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', facts);
-  if (net.refused === choice.cause) return;
-  net.refused = choice.cause;
+  if (net.evaluation.refused === choice.cause) return;
+  net.evaluation.refused = choice.cause;
   const evidence = { health: healthWithReason(context.verdict(net.active)), why: choice.why };
   logEvent(context, { event: 'switch-refused', net: net.net, nic: net.active, cause: choice.cause, evidence });
   recordDecision(context, net.net, `the addresses stay on ${net.active}`, choice.cause, evidence);
@@ -221,8 +229,8 @@ function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState)
     return lease && !ours ? [`${lease.local} on ${nic} was assigned by DHCP`] : [];
   });
   const unsuitable = reasons.length > 0 ? reasons.join('; ') : null;
-  if (unsuitable === net.unsuitable) return;
-  net.unsuitable = unsuitable;
+  if (unsuitable === net.evaluation.unsuitable) return;
+  net.evaluation.unsuitable = unsuitable;
   net.dirty = true;
   if (unsuitable === null) return clearTakeoverAlarm(context, `unsuitable ${net.net}`);
   raiseTakeoverAlarm(context, `unsuitable ${net.net}`, 'unsuitable', { net: net.net, why: reasons });
@@ -241,7 +249,7 @@ function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState)
  * period.
  */
 function graceUntil({ env, state }: TakeoverContext, net: NetState): Ms {
-  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);
+  return net.evaluation.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);
 }
 
 /**
@@ -259,16 +267,15 @@ function failureAlarmExpiresAt({ state }: TakeoverContext, net: NetState): Ms | 
 /** Returns the next time at which the network must be evaluated even without new input, or null if there is none. */
 function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState): Ms | null {
   const { state, now, verdict } = context;
-  const { change, repairs } = net;
+  const { repairs } = net;
   const times = [
-    change && !change.late ? change.at + NET_CHANGE_TIMEOUT_MS : null,
-    !change && net.unseen.length > 0 ? net.unseenSince + NIC_OBSERVATION_TIMEOUT_MS : null,
+    netChangeTimeoutAt(net),
     standbyCarrierDeadline(net),
     nextNicConfigRemovalSettlesAt(net),
     linkLossRestoreAt(net),
     hostScriptsWaitUntil(net),
     hostConfigurationEndsAt(net),
-    net.retryAt,
+    net.outcomes.retryAt,
     net.askAgainAt,
     ...ownAddressDeadlines(net),
     graceUntil(context, net),

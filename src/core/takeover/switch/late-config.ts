@@ -47,7 +47,7 @@ export function isHostConfiguringPrimary(context: TakeoverContext, own: NodeNet,
   const there = new Set(env.host[own.primary]?.addresses.map(addressKey));
   // Wait only if a network script (`ifup`) configures the primary. Waiting for a network daemon would let its IPv6
   // default route merge with the standby's into a multipath route.
-  const isScripted = net.expectsIfup === true && net.portfolio.routes.some(isRouteFromScript);
+  const isScripted = net.hostScripts.expectsIfup === true && net.portfolio.routes.some(isRouteFromScript);
   const isAppearing =
     net.active !== own.primary &&
     net.portfolio.addresses.some((x) => (isAddedByBaton(x) || isScripted) && there.has(addressKey(x)));

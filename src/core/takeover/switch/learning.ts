@@ -85,7 +85,7 @@ export function readNetConfigFromNic(
   seen: NicObservation,
 ): NicConfig {
   const read = readNet(context, own, net, seen);
-  return seen.nic === net.active ? withoutPreexistingNicConfig(read, net.residents) : read;
+  return seen.nic === net.active ? withoutPreexistingNicConfig(read, net.outcomes.residents) : read;
 }
 
 /**
@@ -130,7 +130,7 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
   // Usually nothing has changed, because the interface was read again only due to a change on another interface or in
   // an irrelevant neighbor entry.
   if (isSameNicConfig(before, fresh)) {
-    net.missingSince = {};
+    net.learning.missingSince = {};
     net.portfolio = { ...before, at: fresh.at };
     if (!isRoutedNet(context.env.cluster, net.net)) logUnmovableItems(context, net, seen);
     return;
@@ -148,9 +148,9 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
   );
   const missing: Record<string, Ms> = {};
   const keep = (kind: string, name: string, isOwned: boolean): boolean => {
-    if (isOwned || net.linkLost !== null) return true;
+    if (isOwned || net.linkLoss !== null) return true;
     const key = `${kind} ${name}`;
-    const since = lostManagedAddress ? now : (net.missingSince[key] ?? now);
+    const since = lostManagedAddress ? now : (net.learning.missingSince[key] ?? now);
     if (now - since >= SETTLE_MS) return false;
     missing[key] = since;
     return true;
@@ -182,7 +182,7 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
       (x) => keep('group', x, isJoinedByUs(context, own, x)),
     ),
   };
-  net.missingSince = missing;
+  net.learning.missingSince = missing;
   const changed = nicConfigFingerprint(net.portfolio) !== nicConfigFingerprint(merged);
   net.portfolio = merged;
   logUnmovableItems(context, net, seen);
@@ -277,8 +277,8 @@ function logUnmovableItems(context: TakeoverContext, net: NetState, seen: NicObs
   const foreignDevices = seen.children.filter((child) => !isMacvlanName(child));
   const children = foreignDevices.map((child) => `device ${child} on top of it`);
   const text = [...routes.keys(), ...children].sort().join(', ');
-  if (text === net.notMoved) return;
-  net.notMoved = text;
+  if (text === net.learning.notMoved) return;
+  net.learning.notMoved = text;
   if (text === '') return;
   const kinds = [...routes].map(([why, destinations]) => `${summarizeRoutes(destinations)} (${why})`);
   const what = [...kinds, ...children].sort();
@@ -311,6 +311,11 @@ export function dhcpAddressOn(context: TakeoverContext, seen: NicObservation): A
 
 /** Returns the time at which the next observed removal has settled and can be recorded, or null if none is pending. */
 export function nextNicConfigRemovalSettlesAt(net: NetState): Ms | null {
-  const times = Object.values(net.missingSince);
+  const times = Object.values(net.learning.missingSince);
   return times.length === 0 ? null : Math.min(...times) + SETTLE_MS;
+}
+
+/** Forgets which items are missing, because their absence may not be the administrator's doing. */
+export function forgetMissingItems(net: NetState): void {
+  net.learning.missingSince = {};
 }

@@ -66,7 +66,7 @@ export function trackLeasedAddresses(context: TakeoverContext, observed: readonl
 
 /** Returns whether only the host may provide this configured address, because it is leased or another host has it. */
 export function isLeftToHost({ state }: TakeoverContext, net: NetState | undefined, address: string): boolean {
-  return state.leased?.includes(address) === true || net?.taken?.[address] !== undefined;
+  return state.leased?.includes(address) === true || net?.ownAddresses.taken?.[address] !== undefined;
 }
 
 /**
@@ -85,7 +85,7 @@ export function withoutUnavailableAddresses(
   const isAway = target.nic !== own.primary || net?.active !== own.primary;
   const doubtful = config.addresses.filter(({ family, local, prefixLength, validS }) =>
     validS === undefined
-      ? isLeftToHost(context, net, local) || net?.probe?.addresses.includes(local)
+      ? isLeftToHost(context, net, local) || net?.ownAddresses.probe?.addresses.includes(local)
       : !(isAway && family === 6 && prefixLength < 128),
   );
   if (doubtful.length === 0) return config;

@@ -14,6 +14,7 @@ import { saveRunDirectoryRecord } from '../run-record.js';
 import { beginNetChange } from './net-change.js';
 import { isWaitingForHostScripts, planRemovalOfRestoredAddresses } from './host-scripts.js';
 import type { NetState } from './state.js';
+import { awaitObservation, setUnfinished } from './progress.js';
 
 /**
  * The time that baton waits before it restores routes, because a network script aborts halfway if it finds that its
@@ -23,9 +24,14 @@ const SCRIPT_WAIT_MS: Ms = 1000;
 
 /** Records that the active interface of a network has lost its link. */
 export function markLinkLost(context: TakeoverContext, net: NetState): void {
-  const isNewLoss = net.linkLost === null;
-  net.linkLost = { backAt: null, looked: false };
+  const isNewLoss = net.linkLoss === null;
+  net.linkLoss = { is: 'down' };
   if (isNewLoss) saveRunDirectoryRecord(context);
+}
+
+/** `ifup` adds routes after the last address, so the wait for the routes begins again when all addresses are back. */
+export function restartWaitForRoutes(net: NetState, now: Ms): void {
+  if (net.linkLoss !== null && net.linkLoss.is !== 'down') net.linkLoss = { is: 'back', backAt: now };
 }
 
 /**
@@ -71,24 +77,23 @@ export function restoreAfterLinkLoss(
   net: NetState,
   active: NicObservation,
 ): boolean {
-  const { linkLost: lost } = net;
+  if (net.linkLoss?.is === 'down') net.linkLoss = { is: 'back', backAt: context.now };
+  const lost = net.linkLoss;
   if (lost === null) return false;
-  lost.backAt ??= context.now;
   if (context.now < lost.backAt + SCRIPT_WAIT_MS || isWaitingForHostScripts(net, context.now)) return false;
-  if (!lost.looked) {
+  if (lost.is === 'back') {
     // The interface is observed once more first, because a busy kernel may not have reported yet what it dropped.
-    lost.looked = true;
-    net.unseen = [active.nic];
-    net.unseenSince = context.now;
-    context.out.push({ kind: 'observe', nics: net.unseen });
+    lost.is = 'observed';
+    awaitObservation(net, [active.nic], context.now);
+    context.out.push({ kind: 'observe', nics: [active.nic] });
     return true;
   }
-  net.linkLost = null;
+  net.linkLoss = null;
   net.portfolio = stillValid(net.portfolio, active);
-  net.unfinished = net.active;
+  setUnfinished(net, net.active);
   const request = { kind: 'mend', to: active, cause: 'lost-with-link', portfolio: net.portfolio } as const;
   if (beginNetChange(context, own, net, { ...request, evidence: {}, operator: null })) return true;
-  net.unfinished = null;
+  setUnfinished(net, null);
   return false;
 }
 
@@ -105,6 +110,6 @@ function stillValid(portfolio: NicConfig, { routes }: NicObservation): NicConfig
 }
 
 /** Returns the time at which the routes lost with the link are restored, or null if no such wait is running. */
-export function linkLossRestoreAt({ linkLost: lost }: NetState): Ms | null {
-  return lost?.backAt == null ? null : lost.backAt + SCRIPT_WAIT_MS;
+export function linkLossRestoreAt({ linkLoss }: NetState): Ms | null {
+  return linkLoss === null || linkLoss.is === 'down' ? null : linkLoss.backAt + SCRIPT_WAIT_MS;
 }

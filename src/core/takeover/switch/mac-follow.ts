@@ -28,6 +28,7 @@ import { buildRunDirectoryRecord } from '../run-record.js';
 import { reasonNicCannotTakeAddresses, isDownByPolling } from './nic-selection.js';
 import type { KernelChangePlan } from './plan-draft.js';
 import type { PendingMacMove, MacChange, NetState, NetChangeRequest } from './state.js';
+import { awaitObservation, pendingChange, unobservedNics } from './progress.js';
 
 /** An interface that was set down to change its MAC address must regain carrier within this time. */
 const CARRIER_TIMEOUT_MS: Ms = 10_000;
@@ -37,7 +38,7 @@ function usesMacFollow({ env }: Pick<TakeoverContext, 'env'>, net: string): bool
 }
 
 function primaryMac(own: NodeNet, net: NetState): string | undefined {
-  return net.macs[own.primary]?.mac;
+  return net.mac.originals[own.primary]?.mac;
 }
 
 /**
@@ -53,13 +54,13 @@ export function learnOriginalMacs(context: TakeoverContext): void {
     for (const nic of primaryAndStandbyNics(own)) {
       const observed = env.host[nic];
       if (observed === undefined) continue;
-      const known = net.macs[nic];
+      const known = net.mac.originals[nic];
       const isNew = known?.ifindex !== observed.ifindex;
       const home = primaryMac(own, net);
       const isOurs = home !== undefined && (observed.mac === home || observed.mac === derivePlaceholderMac(home));
-      const isIdleOnPrimary = net.active === own.primary && net.change === null && net.following === null;
-      if (isNew || (isIdleOnPrimary && !isOurs && net.unseen.length === 0))
-        net.macs[nic] = { mac: observed.mac, ifindex: observed.ifindex };
+      const isIdleOnPrimary = net.active === own.primary && pendingChange(net) === null && net.mac.move === null;
+      if (isNew || (isIdleOnPrimary && !isOurs && unobservedNics(net).length === 0))
+        net.mac.originals[nic] = { mac: observed.mac, ifindex: observed.ifindex };
     }
   }
 }
@@ -85,7 +86,7 @@ function misplacedMacFixes(context: TakeoverContext, own: NodeNet, net: NetState
 function changesToOriginalMacs({ env }: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
   return [...own.standby, own.primary].flatMap((nic) => {
     const observed = env.host[nic];
-    const original = net.macs[nic];
+    const original = net.mac.originals[nic];
     return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
   });
 }
@@ -105,7 +106,8 @@ function changesToMoveMac({ env }: TakeoverContext, own: NodeNet, net: NetState,
       {
         nic,
         from: mac,
-        to: nic === own.primary ? derivePlaceholderMac(mac) : (net.macs[nic]?.mac ?? derivePlaceholderMac(mac)),
+        to:
+          nic === own.primary ? derivePlaceholderMac(mac) : (net.mac.originals[nic]?.mac ?? derivePlaceholderMac(mac)),
       },
     ];
   });
@@ -139,10 +141,10 @@ export function prependMacSteps(
   plan.steps.unshift(...steps);
   plan.undo.unshift(...undo);
   markMacChanged(context, changes);
-  net.macSet = changes.find(({ nic }) => nic === to)?.to ?? null;
+  net.mac.lastSet = changes.find(({ nic }) => nic === to)?.to ?? null;
   const mac = primaryMac(own, net);
   if (isFailback) clearTakeoverAlarm(context, `mac ${net.net}`);
-  if (isFailback && mac !== undefined && net.macSet === mac)
+  if (isFailback && mac !== undefined && net.mac.lastSet === mac)
     logEvent(context, { event: 'mac-taken', net: net.net, nic: to, cause: request.cause, evidence: { mac } });
 }
 
@@ -168,7 +170,7 @@ function markMacChanged({ state }: TakeoverContext, changes: readonly MacChange[
 
 function changeToOriginalMac({ env }: TakeoverContext, net: NetState, nic: string): MacChange[] {
   const observed = env.host[nic];
-  const original = net.macs[nic];
+  const original = net.mac.originals[nic];
   return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
 }
 
@@ -188,7 +190,7 @@ export function startStandbyMacTestIfNeeded(
   if (to.nic === own.primary || mac === undefined || to.mac === mac) return false;
   const { cause, portfolio, evidence, operator } = request;
   const changes = changesToMoveMac(context, own, net, to.nic);
-  net.following = {
+  net.mac.move = {
     request: { kind, cause, portfolio, evidence, operator },
     to: to.nic,
     isMoving: true,
@@ -215,14 +217,14 @@ export function handleMacMoveResult(
   failure: string | null,
 ): void {
   const { env } = context;
-  const { following } = net;
+  const following = net.mac.move;
   if (following === null) return;
   following.isMoving = false;
   if (following.isOff) {
-    net.following = null;
+    net.mac.move = null;
     net.dirty = true;
-    net.unseen = following.back.map(({ nic }) => nic).filter((nic) => nic in env.host);
-    net.unseenSince = context.now;
+    const restored = following.back.map(({ nic }) => nic).filter((nic) => nic in env.host);
+    awaitObservation(net, restored, context.now);
     if (failure !== null)
       raiseTakeoverAlarm(context, `mac ${net.net}`, 'mac-refused', {
         net: net.net,
@@ -275,7 +277,7 @@ function fallBackToPlainFailover(
  */
 export function cancelFailoverIfStandbyFailed(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, state } = context;
-  const { following } = net;
+  const following = net.mac.move;
   // The observed state of an interface is out of date while the interface is being changed.
   if (following === null || following.isMoving || following.to in env.moving) return;
   const key = keyOf(own, following);
@@ -299,7 +301,7 @@ export function cancelFailoverIfStandbyFailed(context: TakeoverContext, own: Nod
  * Returns the time by which the standby must regain carrier after its MAC address was changed. It is null if the
  * standby already had carrier, or if no failover is waiting.
  */
-export function standbyCarrierDeadline({ following }: NetState): Ms | null {
+export function standbyCarrierDeadline({ mac: { move: following } }: NetState): Ms | null {
   if (following === null || following.isMoving || following.wasFit) return null;
   return following.movedAt + CARRIER_TIMEOUT_MS;
 }
@@ -341,7 +343,7 @@ export function popFailoverRequestAfterMacTest(
   net: NetState,
 ): NetChangeRequest | null {
   const { env } = context;
-  const { following } = net;
+  const following = net.mac.move;
   if (following === null || following.isMoving || following.to in env.moving) return null;
   const { to, request } = following;
   const key = keyOf(own, following);
@@ -349,6 +351,15 @@ export function popFailoverRequestAfterMacTest(
   const use = request.mac ?? macTestResult(context, key);
   if (use === null || observed === undefined) return null;
   endMacTest(context, key);
-  net.following = null;
+  net.mac.move = null;
   return { ...request, mac: use, to: observed };
+}
+
+/** Forgets the MAC address that a failed change would have set. */
+export function forgetMacOfChange({ mac }: NetState): void {
+  mac.lastSet = null;
+}
+
+export function abandonMacMove({ mac }: NetState): void {
+  mac.move = null;
 }

@@ -27,21 +27,30 @@ import { saveRunDirectoryRecord, buildRunDirectoryRecord } from '../run-record.j
 import { countDroppedInput } from '../state.js';
 import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
 import { nicConfigApplicableToTarget } from './applicable-config.js';
-import { existingAddressesAndRoutesOnStandby } from './learning.js';
-import { addressesOfNet, withoutUnavailableAddresses } from './leased-addresses.js';
-import { startStandbyMacTestIfNeeded, prependMacSteps } from './mac-follow.js';
+import { existingAddressesAndRoutesOnStandby, forgetMissingItems } from './learning.js';
+import { withoutUnavailableAddresses } from './leased-addresses.js';
+import { startStandbyMacTestIfNeeded, prependMacSteps, forgetMacOfChange } from './mac-follow.js';
 import type { KernelChangePlan } from './plan-draft.js';
 import { planAddressMove } from './plan.js';
 import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
-import { type PendingNetChange, type NetState, NO_PREEXISTING_NIC_CONFIG, type NetChangeRequest } from './state.js';
+import {
+  type PendingNetChange,
+  type NetState,
+  NO_PREEXISTING_NIC_CONFIG,
+  type NetChangeRequest,
+  forgetPreviousInterface,
+} from './state.js';
+import { awaitChange, awaitObservation, pendingChange, setUnfinished } from './progress.js';
+import { recordSuppliedAddresses } from './own-addresses.js';
+import { recordRestoredAddresses } from './host-scripts.js';
 
 /**
  * A change that takes longer than this raises an alarm. The netlink worker normally answers within milliseconds, or
  * within a quarter of a second while the kernel holds its lock.
  */
-export const NET_CHANGE_TIMEOUT_MS: Ms = 5000;
+const NET_CHANGE_TIMEOUT_MS: Ms = 5000;
 /** If an expected observation of an interface has not arrived after this time, it is requested explicitly. */
-export const NIC_OBSERVATION_TIMEOUT_MS: Ms = 1000;
+const NIC_OBSERVATION_TIMEOUT_MS: Ms = 1000;
 const UNFIT_INITIAL_MS: Ms = 30_000;
 const UNFIT_MAX_MS: Ms = 3_600_000;
 const RETRY_INITIAL_MS: Ms = 50;
@@ -84,7 +93,7 @@ export function planNetChange(
     ledger: ownedResourcesForNet(context, own),
     virtualIps: floatingAddresses(env.cluster).flatMap((floating) => (floating.net === own.net ? floating.prefix : [])),
     asksAgain: isDadRetryDue(context, net),
-    expectsIfup: net?.expectsIfup === true,
+    expectsIfup: net?.hostScripts.expectsIfup === true,
   });
 }
 
@@ -122,7 +131,7 @@ export function beginNetChange(
   given?: KernelChangePlan,
 ): boolean {
   const { state, now } = context;
-  if (onlyMonitors(context.env) && !net.owesAddresses && request.cause !== 'left-by-former-file') return false;
+  if (onlyMonitors(context.env) && !net.ownAddresses.areOwed && request.cause !== 'left-by-former-file') return false;
   if (given === undefined && startStandbyMacTestIfNeeded(context, own, net, request)) return true;
   const plan = given ?? planNetChange(context, own, request.to, request.portfolio);
   if (given === undefined) prependMacSteps(context, own, net, request, plan);
@@ -149,7 +158,7 @@ export function beginNetChange(
   for (const step of steps)
     if (step.do === 'delete-address' && netsOfNic(context.env.self, step.nic).length > 1)
       enablePromoteSecondaries(context, step.nic, step.address);
-  net.change = {
+  const change: PendingNetChange = {
     kind,
     from,
     to,
@@ -161,14 +170,12 @@ export function beginNetChange(
     late: false,
     addresses: [...new Set(addresses)],
   };
-  net.missingSince = {};
-  const present = addressesOfNet(context, own).map(({ local }) => local);
-  const lacking = own.addresses.map(({ address }) => address).filter((address) => !present.includes(address));
-  const supplied = addressesAddedTo(to, steps).filter((local) => lacking.includes(local));
-  if (supplied.length > 0) net.supplied = [...new Set([...(net.supplied ?? []), ...supplied])];
+  awaitChange(net, change);
+  forgetMissingItems(net);
+  recordSuppliedAddresses(context, own, net, addressesAddedTo(to, steps));
   if (kind === 'switch') {
     for (const { local } of net.portfolio.addresses) cancelAnnouncements(state.announcer, net.net, local);
-    const evidence = { ...request.evidence, addresses: net.change.addresses, steps: steps.length };
+    const evidence = { ...request.evidence, addresses: change.addresses, steps: steps.length };
     logEvent(context, { event: 'switch-started', net: net.net, from, to, cause, evidence });
     recordDecision(context, net.net, `the addresses move from ${from} to ${to}`, cause, evidence);
   }
@@ -185,12 +192,13 @@ export function finishNetChange(
   undone: boolean,
 ): void {
   const { env, now } = context;
-  const { change } = net;
+  const change = pendingChange(net);
   if (change === null) return;
-  net.change = null;
-  if (failed) net.macSet = null;
-  net.unseen = touchedNics(change.steps).filter((nic) => primaryAndStandbyNics(own).includes(nic) && nic in env.host);
-  net.unseenSince = now;
+  if (failed) forgetMacOfChange(net);
+  const touched = touchedNics(change.steps).filter(
+    (nic) => primaryAndStandbyNics(own).includes(nic) && nic in env.host,
+  );
+  awaitObservation(net, touched, now);
   if (failed) fail(context, net, change, failed, undone);
   else succeed(context, own, net, change);
   clearTakeoverAlarm(context, `late ${net.net}`);
@@ -202,27 +210,23 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
   const { from, to, cause } = change;
   state.ledger = ownedResourcesAfterSteps(state.ledger, change.steps, primaryNicNames(env.self));
   net.active = to;
-  net.leftOn = null;
+  net.outcomes.leftOn = null;
   // A repair that restores only the addresses that baton manages does not complete an unfinished move of the whole
   // configuration.
-  if (change.kind === 'switch' || cause === 'unfinished' || cause === 'lost-with-link') net.unfinished = null;
+  if (change.kind === 'switch' || cause === 'unfinished' || cause === 'lost-with-link') setUnfinished(net, null);
   net.dirty = true;
-  net.retries = 0;
+  net.outcomes.retries = 0;
   delete state.unfit[to];
   pruneRefusedRoutes(context, own, net, to, change.at);
   const evidence = { addresses: change.addresses, steps: change.steps.length, tookMs: round(now - change.at) };
   if (change.kind === 'switch') {
-    net.residents = change.residents;
-    net.linkLost = null;
-    net.configuredFrom = null;
-    delete net.strippedAt;
-    delete net.restored;
-    net.switches++;
-    net.manual = cause === 'operator' && (to !== own.primary || context.verdict(to).loss?.state === 'lossy');
-    net.refused = null;
+    forgetPreviousInterface(net);
+    net.outcomes.residents = change.residents;
+    net.outcomes.switches++;
+    net.outcomes.manual = cause === 'operator' && (to !== own.primary || context.verdict(to).loss?.state === 'lossy');
     logEvent(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
   } else {
-    if (cause === 'removed-by-other') net.restored = { at: now, addresses: addressesAddedTo(to, change.steps) };
+    if (cause === 'removed-by-other') recordRestoredAddresses(net, addressesAddedTo(to, change.steps), now);
     const what = change.steps.map(({ do: verb }) => verb);
     logEvent(context, {
       event: 'mended',
@@ -235,7 +239,7 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
   for (const address of change.addresses)
     startAnnouncementBurst(state.announcer, now, { net: net.net, nic: to, address, cause });
   if (change.operator !== null) {
-    const kept = net.manual ? '. It stays there until you switch it back or the interface fails' : '';
+    const kept = net.outcomes.manual ? '. It stays there until you switch it back or the interface fails' : '';
     const text = `network ${net.net} is now on ${to} (${change.addresses.join(', ') || 'no addresses'})${kept}`;
     out.push({ kind: 'answer-operator', id: change.operator, answer: { ok: true, text, data: evidence } });
   }
@@ -261,10 +265,10 @@ function fail(
     error: text,
   });
   recordDecision(context, net.net, `the addresses could not be set up on ${to}`, failed.code, evidence);
-  if (kind === 'switch' || net.retries >= FULL_CONFIG_ATTEMPTS) net.unfinished = null;
+  if (kind === 'switch' || net.outcomes.retries >= FULL_CONFIG_ATTEMPTS) setUnfinished(net, null);
   net.dirty = true;
   // Steps that were not rolled back may have left items on the target interface. The next repair removes them.
-  if (!undone) net.leftOn = to;
+  if (!undone) net.outcomes.leftOn = to;
   if (!undone)
     state.ledger = ownedResourcesAfterSteps(state.ledger, steps.slice(0, failed.step), primaryNicNames(env.self));
   // The addresses are announced again from the old interface, because a neighbor may have learned the target's MAC
@@ -284,8 +288,8 @@ function fail(
   } else if (kind === 'switch' && step && nicOfStep(step) === to) {
     state.unfit[to] = { since: now, ...nextHold(state.unfit[to], now, UNFIT_INITIAL_MS, UNFIT_MAX_MS) };
   } else {
-    net.retryAt = now + backOffDelayMs(net.retries, RETRY_INITIAL_MS, RETRY_MAX_MS);
-    net.retries++;
+    net.outcomes.retryAt = now + backOffDelayMs(net.outcomes.retries, RETRY_INITIAL_MS, RETRY_MAX_MS);
+    net.outcomes.retries++;
   }
   if (operator !== null) {
     const hint = wasRouteRejected ? '. Repeat the command to switch without that route' : '';
@@ -297,7 +301,8 @@ function fail(
 /** Raises an alarm if the netlink worker is late with a change, and requests an observation that has not arrived. */
 export function checkNetChangeTimeouts(context: TakeoverContext, net: NetState): void {
   const { now, out } = context;
-  const { change } = net;
+  const { phase } = net.progress;
+  const change = pendingChange(net);
   if (change && !change.late && now - change.at >= NET_CHANGE_TIMEOUT_MS) {
     change.late = true;
     raiseTakeoverAlarm(context, `late ${net.net}`, 'switch-failed', {
@@ -307,11 +312,26 @@ export function checkNetChangeTimeouts(context: TakeoverContext, net: NetState):
       forMs: NET_CHANGE_TIMEOUT_MS,
     });
   }
-  if (!change && net.unseen.length > 0 && now - net.unseenSince >= NIC_OBSERVATION_TIMEOUT_MS) {
-    net.unseenSince = now;
-    out.push({ kind: 'observe', nics: net.unseen });
+  if (phase.is === 'observing' && now - phase.since >= NIC_OBSERVATION_TIMEOUT_MS) {
+    awaitObservation(net, phase.nics, now);
+    out.push({ kind: 'observe', nics: phase.nics });
     countDroppedInput(context.state, 'look-late');
   }
+}
+
+export function netChangeTimeoutAt({ progress: { phase } }: NetState): Ms | null {
+  if (phase.is === 'observing') return phase.since + NIC_OBSERVATION_TIMEOUT_MS;
+  return phase.is === 'changing' && !phase.change.late ? phase.change.at + NET_CHANGE_TIMEOUT_MS : null;
+}
+
+export function endManualChoice(net: NetState): void {
+  net.outcomes.manual = false;
+}
+
+/** Makes the interface receive the network's whole configuration, with a new series of attempts. */
+export function reconfigureFromScratch(net: NetState, nic: string): void {
+  setUnfinished(net, nic);
+  net.outcomes.retries = 0;
 }
 
 function addressesAddedTo(nic: string, steps: readonly KernelNetworkChange[]): string[] {

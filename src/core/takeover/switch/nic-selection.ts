@@ -14,6 +14,7 @@ import type { TakeoverContext } from '../context.js';
 import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
 import type { NetState } from './state.js';
 import { asSingleLine } from '../../reporting/journal.js';
+import { nextActiveNic } from './progress.js';
 
 /**
  * The grace period after startup, as a multiple of the time that normal polling needs to detect a failure (`pollMs`
@@ -76,7 +77,7 @@ function leaveLossyNic(
   current: NicHealthVerdict,
 ): ActiveNicDecision | null {
   const cleaner = current.loss?.state === 'lossy' ? current.loss.cleaner : [];
-  if (cleaner.length === 0 || net.manual || context.state.locks[net.active]) return null;
+  if (cleaner.length === 0 || net.outcomes.manual || context.state.locks[net.active]) return null;
   const isBetter = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
   const { best } = bestAlternativeNic(context, own, net.active, Infinity, isBetter);
   if (best === null) return null;
@@ -159,10 +160,7 @@ export function bestAlternativeNic(
 
 /** Returns the number of other networks for which the interface is active or is about to become active. */
 function activeNetCount({ state }: TakeoverContext, own: NodeNet, nic: string): number {
-  let load = 0;
-  for (const { net, active, change } of Object.values(state.nets))
-    if (net !== own.net && (change?.kind === 'switch' ? change.to : active) === nic) load++;
-  return load;
+  return Object.values(state.nets).filter((net) => net.net !== own.net && nextActiveNic(net) === nic).length;
 }
 
 function considerFailback(
@@ -171,11 +169,11 @@ function considerFailback(
   net: NetState,
   current: NicHealthVerdict,
 ): ActiveNicDecision {
-  if (net.active === own.primary || net.manual || !findNetConfig(context.env, own.net)?.autoSwitchBack)
+  if (net.active === own.primary || net.outcomes.manual || !findNetConfig(context.env, own.net)?.autoSwitchBack)
     return { do: 'stay' };
   // Do not fail back while a network script is still configuring the primary, because the script would fail on the
   // addresses and routes that the failback adds.
-  if (net.expectsIfup && net.configuredFrom !== null) return { do: 'stay' };
+  if (net.hostScripts.expectsIfup && net.configuredFrom !== null) return { do: 'stay' };
   const primary = context.verdict(own.primary);
   if (
     !isPrimaryFitForFailback(context, own, net) ||

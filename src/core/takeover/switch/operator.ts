@@ -11,6 +11,7 @@ import { primaryAndStandbyNics } from '../own-nets.js';
 import { saveRunDirectoryRecord } from '../run-record.js';
 import { beginNetChange, planNetChange } from './net-change.js';
 import { bestAlternativeNic, reasonNicCannotTakeAddresses, lockedByText, healthWithReason } from './nic-selection.js';
+import { isNetBusy } from './progress.js';
 
 /**
  * Handles an operator's request and replies at once. The exception is a switch that has started, whose outcome is sent
@@ -63,9 +64,10 @@ function linkSwitch(
     );
   if (!state.ready) return refusal('batond is still reading the state of the interfaces. Try again in a moment');
   if (state.stopping) return refusal('batond is stopping');
-  if (net.change || net.following || net.unseen.length > 0)
+  if (isNetBusy(net))
     return refusal(`the addresses of network ${net.net} are being changed right now. Try again in a moment`);
-  if (net.unsuitable !== null) return refusal(`baton cannot manage network ${net.net}: ${net.unsuitable}`);
+  if (net.evaluation.unsuitable !== null)
+    return refusal(`baton cannot manage network ${net.net}: ${net.evaluation.unsuitable}`);
   const held = state.locks[net.active];
   if (held)
     return refusal(

@@ -46,7 +46,7 @@ export function probeForAbsentAddresses(
   const addresses = own.addresses
     .map(({ address }) => address)
     .filter((address) => !known.some(({ local }) => local === address) && !isLeftToHost(context, net, address));
-  if (addresses.length > 0) net.probe = { addresses, sent: 0, dueAt: now };
+  if (addresses.length > 0) net.ownAddresses.probe = { addresses, sent: 0, dueAt: now };
 }
 
 /** Records a frame in which another host uses one of this node's configured addresses. */
@@ -57,18 +57,37 @@ export function recordClaimOfOwnAddress(context: TakeoverContext, nic: string, b
   const net = own && state.nets[own.net];
   if (!claim || !own || !net || !primaryAndStandbyNics(own).includes(nic) || isOwnMac(context, claim.mac)) return;
   const { address, mac } = claim;
-  const known = net.claims?.[address];
-  if (net.probe?.addresses.includes(address)) (net.taken ??= {})[address] = mac;
+  const known = net.ownAddresses.claims?.[address];
+  if (net.ownAddresses.probe?.addresses.includes(address)) (net.ownAddresses.taken ??= {})[address] = mac;
   if (context.peers.isCloned?.()) return;
   const reportAt = known?.reportAt ?? now + CLAIM_GRACE_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
-  (net.claims ??= {})[address] = { mac, reportAt, lastAt: now };
+  (net.ownAddresses.claims ??= {})[address] = { mac, reportAt, lastAt: now };
   if (known === undefined) net.dirty = true;
+}
+
+/** Records which of the addresses that a change adds are configured ones that the host lacks. */
+export function recordSuppliedAddresses(context: TakeoverContext, own: NodeNet, net: NetState, added: string[]): void {
+  const present = addressesOfNet(context, own).map(({ local }) => local);
+  const supplied = added.filter(
+    (local) => own.addresses.some(({ address }) => address === local) && !present.includes(local),
+  );
+  if (supplied.length > 0)
+    net.ownAddresses.supplied = [...new Set([...(net.ownAddresses.supplied ?? []), ...supplied])];
+}
+
+export function setAddressesOwed({ ownAddresses }: NetState, areOwed: boolean): void {
+  if (areOwed) ownAddresses.areOwed = true;
+  else delete ownAddresses.areOwed;
 }
 
 export function watchOwnAddresses(context: TakeoverContext, own: NodeNet, net: NetState): void {
   sendDueProbes(context, net);
   const { env, state } = context;
-  const needsWatching = state.leased?.length || net.taken || net.claims || net.lackingSince !== undefined;
+  const needsWatching =
+    state.leased?.length ||
+    net.ownAddresses.taken ||
+    net.ownAddresses.claims ||
+    net.ownAddresses.lackingSince !== undefined;
   if (!needsWatching && !onlyMonitors(env)) return;
   const present = addressesOfNet(context, own);
   reportMissingAddresses(context, own, net, present);
@@ -76,16 +95,16 @@ export function watchOwnAddresses(context: TakeoverContext, own: NodeNet, net: N
 }
 
 function sendDueProbes({ env, now, out }: TakeoverContext, net: NetState): void {
-  const { probe } = net;
+  const { probe } = net.ownAddresses;
   const active = env.host[net.active];
   if (probe === undefined || now < probe.dueAt || !active?.carrier) return;
   if (probe.sent++ === PROBES) {
-    delete net.probe;
+    delete net.ownAddresses.probe;
     net.dirty = true;
     return;
   }
   probe.dueAt = now + PROBE_INTERVAL_MS;
-  for (const address of probe.addresses.filter((it) => net.taken?.[it] === undefined))
+  for (const address of probe.addresses.filter((it) => net.ownAddresses.taken?.[it] === undefined))
     out.push({
       kind: 'send-frame',
       nic: active.nic,
@@ -98,16 +117,16 @@ function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: Net
   const key = `address-missing ${net.net}`;
   const problems = own.addresses.flatMap((prefix) => {
     const found = present.find(({ local }) => local === prefix.address);
-    if (found) delete net.taken?.[prefix.address];
+    if (found) delete net.ownAddresses.taken?.[prefix.address];
     return findProblem(context, own, net, prefix, found) ?? [];
   });
   // An interface without a link is reported as such, and its DHCP client can do nothing.
   if (problems.length === 0 || !env.host[net.active]?.carrier) {
-    delete net.lackingSince;
+    delete net.ownAddresses.lackingSince;
     return clearTakeoverAlarm(context, key);
   }
-  net.lackingSince ??= now;
-  if (now >= net.lackingSince + MISSING_GRACE_MS)
+  net.ownAddresses.lackingSince ??= now;
+  if (now >= net.ownAddresses.lackingSince + MISSING_GRACE_MS)
     raiseTakeoverAlarm(context, key, 'address-missing', { net: net.net, nic: net.active, addresses: problems });
 }
 
@@ -121,8 +140,8 @@ function findProblem(
   const { address } = prefix;
   const isLeased = context.state.leased?.includes(address) === true;
   if (found && !(isLeased && isSupplied(found))) return null;
-  if (!isLeased && net.taken?.[address] === undefined && !onlyMonitors(context.env)) return null;
-  const usedBy = net.taken?.[address] ?? net.claims?.[address]?.mac ?? null;
+  if (!isLeased && net.ownAddresses.taken?.[address] === undefined && !onlyMonitors(context.env)) return null;
+  const usedBy = net.ownAddresses.taken?.[address] ?? net.ownAddresses.claims?.[address]?.mac ?? null;
   return {
     address,
     isLeased,
@@ -134,17 +153,17 @@ function findProblem(
 
 function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
   const { now } = context;
-  if (net.claims === undefined) return;
+  if (net.ownAddresses.claims === undefined) return;
   const key = `own-conflict ${net.net}`;
-  const claims = Object.entries(net.claims).filter(
+  const claims = Object.entries(net.ownAddresses.claims).filter(
     ([address, { mac, lastAt }]) =>
       now < lastAt + CLAIM_DURATION_MS &&
       !isOwnMac(context, mac) &&
       !context.peers.isCloned?.() &&
       netsByOwnAddress(context.env.self).get(address) === own,
   );
-  if (claims.length > 0) net.claims = Object.fromEntries(claims);
-  else delete net.claims;
+  if (claims.length > 0) net.ownAddresses.claims = Object.fromEntries(claims);
+  else delete net.ownAddresses.claims;
   const conflicts = claims
     .filter(([address, { reportAt }]) => now >= reportAt && present.some(({ local }) => local === address))
     .map(([address, { mac }]) => ({ address, mac }));
@@ -159,7 +178,7 @@ function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, 
 }
 
 /** Returns the times at which `watchOwnAddresses` has work without new input. Some may be in the past. */
-export function ownAddressDeadlines({ probe, lackingSince, claims }: NetState): Ms[] {
+export function ownAddressDeadlines({ ownAddresses: { probe, lackingSince, claims } }: NetState): Ms[] {
   return [
     ...(probe ? [probe.dueAt] : []),
     ...(lackingSince === undefined ? [] : [lackingSince + MISSING_GRACE_MS]),

@@ -56,8 +56,8 @@ export function removeFormerOwnAddresses(
 export function withdrawLeasedAddresses(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
   const { env, state, now } = context;
   const active = env.host[net.active];
-  if (!active || !state.leased || !net.supplied || now < net.retryAt) return false;
-  const keys = state.leased.filter((address) => net.supplied!.includes(address));
+  if (!active || !state.leased || !net.ownAddresses.supplied || now < net.outcomes.retryAt) return false;
+  const keys = state.leased.filter((address) => net.ownAddresses.supplied!.includes(address));
   const leaving = active.addresses.filter((address) => isSupplied(address) && keys.includes(address.local));
   return leaving.length > 0 && removeSuppliedAddresses(context, own, net, active, leaving, 'leased');
 }

@@ -81,18 +81,18 @@ export function repairNicConfigIfNeeded(
     repairs.times = 0;
     clearTakeoverAlarm(context, `rival ${net.net}`);
   }
-  if (isWaitingForHostScripts(net, now) || net.probe) return false;
+  if (isWaitingForHostScripts(net, now) || net.ownAddresses.probe) return false;
   const late = unrecordedRoutesOnPrimaryNic(context, own, net);
   const known = withHostAdditionsFromPrimaryNic(context, own, net, late);
   const wanted = configToRestore(context, own, known, active);
   const found = findDrift(context, own, net, active, wanted);
-  if (found.missing.length === 0) net.served = true;
+  if (found.missing.length === 0) net.repairs.wasComplete = true;
   if (isHostConfiguringPrimary(context, own, net) && found.missing.length === 0)
     return readdWithoutDad(context, own, net, active);
   classifyLateConfig(found, net, late);
   found.late.push(...blockingRoutes(own, net, active, wanted));
   attributeToLinkLoss(found, net);
-  const byOthers = [...found.missing, ...found.lost, ...(net.leftOn == null ? found.astray : [])];
+  const byOthers = [...found.missing, ...found.lost, ...(net.outcomes.leftOn == null ? found.astray : [])];
   const notByOthers = [
     ...found.astray,
     ...found.dropped,
@@ -101,7 +101,7 @@ export function repairNicConfigIfNeeded(
     ...found.disputed,
     ...found.late,
   ];
-  if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.retryAt) return false;
+  if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.outcomes.retryAt) return false;
   const supplied = found.missing.filter(
     (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
   );
@@ -120,7 +120,7 @@ export function repairNicConfigIfNeeded(
     if (found.refused.length > 0) pruneRefusedRoutes(context, own, net, active.nic, now);
     return false;
   }
-  if (net.served && byOthers.length > 0 && !hasPrimaryJustReturned(context, own, net))
+  if (net.repairs.wasComplete && byOthers.length > 0 && !hasPrimaryJustReturned(context, own, net))
     countInterference(context, net, byOthers);
   return true;
 }
@@ -135,7 +135,7 @@ function withTaggedAddresses(config: NicConfig, keys: readonly string[]): NicCon
 }
 
 function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, active: NicObservation): boolean {
-  if (context.now < net.retryAt) return false;
+  if (context.now < net.outcomes.retryAt) return false;
   const plan = planReaddWithoutDad(net, context.env.host[own.primary]!);
   const request = { kind: 'mend', to: active, cause: 'configured-late', evidence: {}, operator: null } as const;
   return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
@@ -146,7 +146,7 @@ function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, 
  * failover. They must be replaced by copies with a higher metric.
  */
 function blockingRoutes(own: NodeNet, net: NetState, active: NicObservation, wanted: NicConfig): string[] {
-  if (!net.expectsIfup || active.nic === own.primary) return [];
+  if (!net.hostScripts.expectsIfup || active.nic === own.primary) return [];
   const there = new Set(active.routes.map(canonicalRouteText));
   return wanted.routes
     .filter(
@@ -159,30 +159,30 @@ function blockingRoutes(own: NodeNet, net: NetState, active: NicObservation, wan
  * Moves the addresses and routes that the host's own network configuration adds for the first time to the `late` list,
  * so that they do not count as interference by a competing network manager.
  */
-function classifyLateConfig(found: Drift, { configuredFrom, expectsIfup }: NetState, late: readonly Route[]): void {
+function classifyLateConfig(found: Drift, { configuredFrom, hostScripts }: NetState, late: readonly Route[]): void {
   const isFirst = (what: string): boolean =>
     configuredFrom !== null || late.some(({ destination }) => destination === what);
   found.late = [...new Set([...found.astray.filter(isFirst), ...late.map(({ destination }) => destination)])];
   found.astray = found.astray.filter((what) => !isFirst(what));
   // Count the standby's lost routes as the host's configuration too, because a script that runs `ip route replace` on
   // the primary removes the route from the standby.
-  if (expectsIfup && configuredFrom !== null) found.late.push(...found.lost.splice(0));
+  if (hostScripts.expectsIfup && configuredFrom !== null) found.late.push(...found.lost.splice(0));
 }
 
 /**
  * After a link loss, attributes missing IPv6 addresses and routes to the kernel instead of another program. IPv4
  * addresses are not included, because they stay on an interface that is set down unless a program removes them.
  */
-function attributeToLinkLoss(found: Drift, { linkLost }: NetState): void {
-  if (linkLost === null) return;
+function attributeToLinkLoss(found: Drift, { linkLoss }: NetState): void {
+  if (linkLoss === null) return;
   found.dropped = [...found.missing.filter((key) => key.includes(':')), ...found.lost];
   found.missing = found.missing.filter((key) => !key.includes(':'));
   found.lost = [];
 }
 
 function causeOf({ missing, lost, astray, dropped, refused, disputed, late }: Drift, net: NetState): Cause {
-  if (missing.length > 0) return net.served ? 'removed-by-other' : 'raised-at-start';
-  if (astray.length > 0) return net.leftOn == null ? 'put-back-by-other' : 'not-taken-back';
+  if (missing.length > 0) return net.repairs.wasComplete ? 'removed-by-other' : 'raised-at-start';
+  if (astray.length > 0) return net.outcomes.leftOn == null ? 'put-back-by-other' : 'not-taken-back';
   if (lost.length > 0) return 'removed-by-other';
   if (dropped.length > 0) return 'dropped-with-link';
   if (late.length > 0) return 'configured-late';

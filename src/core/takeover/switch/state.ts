@@ -26,7 +26,106 @@ export interface PendingNetChange {
   late: boolean;
 }
 
-export interface RepairBackOffState {
+/**
+ * The first four fields are shared. Each of the others belongs to one mechanism, and only the file that it names writes
+ * it, apart from `adoption.ts`, which fills in the previous daemon's values.
+ */
+export interface NetState {
+  net: string;
+  /** The interface that has, or should have, the network's addresses and routes. */
+  active: string;
+  /** Those addresses and routes. */
+  portfolio: NicConfig;
+  /** Whether something has changed that has not been evaluated yet. */
+  dirty: boolean;
+  /** The result of the last evaluation (`interface-failover.ts`). */
+  evaluation: NetEvaluation;
+  /** The kernel change that is in progress or owed (`progress.ts`). */
+  progress: NetProgress;
+  /** What the finished changes have left behind (`net-change.ts`). */
+  outcomes: NetChangeOutcomes;
+  /** A link loss on the active interface (`link-loss.ts`). It is null once everything that went missing is dealt with. */
+  linkLoss: LinkLoss | null;
+  /** What the host's `ifdown` and `ifup` are doing (`host-scripts.ts`). */
+  hostScripts: HostScriptsState;
+  /** When the host began to configure the primary while the network is on a standby (`late-config.ts`). */
+  configuredFrom: Ms | null;
+  /** The changes that an administrator may have made on purpose (`learning.ts`). */
+  learning: LearningState;
+  /** The repairs of other programs' changes (`repair.ts`). */
+  repairs: RepairState;
+  /** The addresses that the configuration gives this node (`own-addresses.ts`). */
+  ownAddresses: OwnAddressesState;
+  /** The primary's MAC address, if it moves with the IP addresses (`mac-follow.ts`). */
+  mac: MacFollowState;
+  /** The routes that the kernel has rejected (`refused-routes.ts`). */
+  refusedRoutes: RefusedRoute[];
+  /** When to repeat duplicate address detection for IPv6 addresses that another host also used (`duplicate.ts`). */
+  askAgainAt: Ms | null;
+}
+
+export interface NetEvaluation {
+  /** The health and reason of the active interface. An empty string means that there was no verdict, or no reason. */
+  health: NicHealth | '';
+  reason: string;
+  /** Whether the active interface has been seen working at some time since the daemon started. */
+  wasUp: boolean;
+  /** The cause of the last logged failover that was needed but could not be done, or null if none is needed. */
+  refused: string | null;
+  /** The reason why baton cannot manage this network at all, or null if it can. */
+  unsuitable: string | null;
+  /** The next time at which the network must be evaluated even without new input, or null if there is none. */
+  lookAt: Ms | null;
+}
+
+export interface NetProgress {
+  /** After a change, nothing is decided until the interfaces that it affected have been observed again. */
+  phase: { is: 'idle' } | { is: 'changing'; change: PendingNetChange } | { is: 'observing'; nics: string[]; since: Ms };
+  /**
+   * The interface that must get the network's whole configuration regardless of its health, because a move to it was
+   * interrupted or its hardware was replaced. It is null if there is none.
+   */
+  unfinished: string | null;
+}
+
+export interface NetChangeOutcomes {
+  switches: number;
+  /**
+   * Whether an operator moved the network to its current interface, which it then leaves only for a failure. On the
+   * primary, this lasts only as long as the loss that the operator has accepted.
+   */
+  manual: boolean;
+  /** The items that the active interface already had before the network moved to it, if it is a standby. */
+  residents: PreexistingNicConfigKeys;
+  /** The target of a change that was not fully rolled back. Anything left on it was put there by baton. */
+  leftOn: string | null;
+  /** The earliest time to retry after a failed change that was not the standby interface's fault. */
+  retryAt: Ms;
+  retries: number;
+}
+
+/** The link returns at `backAt`. Its interface is then observed once more, before its routes are restored. */
+export type LinkLoss = { is: 'down' } | { is: 'back' | 'observed'; backAt: Ms };
+
+export interface HostScriptsState {
+  /** The time since which the primary interface, while active, has lacked some of the network's permanent addresses. */
+  strippedAt?: Ms;
+  /** The addresses that baton last restored after something else removed them. */
+  restored?: { at: Ms; addresses: string[] };
+  /** Whether the primary interface was set down, in which case a network script may configure it again. */
+  expectsIfup?: true;
+}
+
+export interface LearningState {
+  /** The time since which each recorded address, route or other item has been missing from the active interface. */
+  missingSince: Record<string, Ms>;
+  /** The kinds of routes and devices on the active interface that a failover would not move, as last logged. */
+  notMoved: string;
+}
+
+export interface RepairState {
+  /** Whether all managed addresses have been on the active interface at some time since the daemon started. */
+  wasComplete: boolean;
   /** The number of consecutive repairs without a quiet period between them. */
   times: number;
   lastAt: Ms;
@@ -34,111 +133,28 @@ export interface RepairBackOffState {
   holdUntil: Ms;
 }
 
-export interface NetState {
-  net: string;
-  /** The interface that has, or should have, the network's addresses and routes. */
-  active: string;
-  portfolio: NicConfig;
-  /** The items that the active interface already had before the network moved to it, if it is a standby. */
-  residents: PreexistingNicConfigKeys;
-  /**
-   * Maps each recorded address, route or other item that is missing from the active interface to the time since which
-   * it has been missing.
-   */
-  missingSince: Record<string, Ms>;
-  /**
-   * The state of a link loss on the active interface. `backAt` is the time at which the link returned, and `looked` is
-   * whether the interface has been observed since. It is null once everything that went missing has been dealt with.
-   */
-  linkLost: { backAt: Ms | null; looked: boolean } | null;
-  /**
-   * The time at which the host began to configure the primary interface for the first time, while the network is on a
-   * standby.
-   */
-  configuredFrom: Ms | null;
-  /** The time since which the primary interface, while active, has lacked some of the network's permanent addresses. */
-  strippedAt?: Ms;
-  /** The addresses that baton last restored after something else removed them. */
-  restored?: { at: Ms; addresses: string[] };
-  /** The configured addresses that this daemon has added, because the host lacked them. */
+export interface OwnAddressesState {
+  /** The addresses that this daemon has added, because the host lacked them. */
   supplied?: string[];
-  /** The probe for the configured addresses that the host lacked at startup. They are not added until it has ended. */
+  /** The probe for the addresses that the host lacked at startup. They are not added until it has ended. */
   probe?: { addresses: string[]; sent: number; dueAt: Ms };
   /** Maps each address for which another host has answered that probe to the host's MAC address. */
   taken?: Record<string, string>;
-  /** The recent claims of other hosts to the configured addresses, by address. */
+  /** The recent claims of other hosts, by address. */
   claims?: Record<string, { mac: string; reportAt: Ms; lastAt: Ms }>;
-  /** The time since which the host has not provided a configured address that baton does not add. */
+  /** The time since which the host has not provided an address that baton does not add. */
   lackingSince?: Ms;
   /** Whether baton has taken addresses off an interface that is no longer configured, and has yet to put them back. */
-  owesAddresses?: true;
-  /** Whether the primary interface was set down, in which case a network script may configure it again. */
-  expectsIfup?: true;
-  change: PendingNetChange | null;
-  /** The interfaces that a completed change affected and that have not been observed since. */
-  unseen: string[];
-  unseenSince: Ms;
-  /**
-   * The interface that must get the network's whole configuration regardless of its health, because a move to it was
-   * interrupted or its hardware was replaced. It is null if there is none.
-   */
-  unfinished: string | null;
-  /**
-   * The original MAC address of each interface, recorded if the primary's MAC moves with the addresses in a failover
-   * (`mac: follow`).
-   */
-  macs: Record<string, OriginalMac>;
-  /** The interface failover that is waiting for its MAC address to be moved and tested (`mac: follow`), or null. */
-  following: PendingMacMove | null;
-  /**
-   * The MAC address that the last change gave the active interface. It is kept until that interface has been observed,
-   * and is null otherwise.
-   */
-  macSet: string | null;
-  /**
-   * Whether an operator moved the network to its current interface, which it then leaves only for a failure. On the
-   * primary, this lasts only as long as the loss that the operator has accepted.
-   */
-  manual: boolean;
-  switches: number;
-  /**
-   * The cause of the last logged failover that was needed but could not be done. It is null if there is no reason to
-   * fail over.
-   */
-  refused: string | null;
-  /** The reason why baton cannot manage this network at all, or null if it can. */
-  unsuitable: string | null;
-  /** The kinds of routes and devices on the active interface that a failover would not move, as last logged. */
-  notMoved: string;
-  repairs: RepairBackOffState;
-  /**
-   * The target interface of a change that failed halfway and was not fully rolled back. Anything left on it was put
-   * there by baton, not by another program.
-   */
-  leftOn?: string | null;
-  /** The earliest time to retry after a failed change that was not the standby interface's fault. */
-  retryAt: Ms;
-  retries: number;
-  refusedRoutes: RefusedRoute[];
-  /**
-   * The time at which to repeat duplicate address detection for IPv6 addresses that another host also used. It is null
-   * if there is no such address.
-   */
-  askAgainAt: Ms | null;
-  /** Whether all managed addresses have been on the active interface at some time since the daemon started. */
-  served: boolean;
-  /** Whether the active interface has been seen working at some time since the daemon started. */
-  wasUp: boolean;
-  /** Whether an interface of the network has changed and the change has not been evaluated yet. */
-  dirty: boolean;
-  /**
-   * The health and reason of the active interface at the last evaluation. An empty string means that there was no
-   * verdict, or no reason.
-   */
-  health: NicHealth | '';
-  reason: string;
-  /** The next time at which the network must be evaluated even without new input, or null if there is none. */
-  lookAt: Ms | null;
+  areOwed?: true;
+}
+
+export interface MacFollowState {
+  /** The original MAC address of each interface. */
+  originals: Record<string, OriginalMac>;
+  /** The interface failover that is waiting for its MAC address to be moved and tested, or null. */
+  move: PendingMacMove | null;
+  /** The MAC address that the last change gave the active interface, which counts until that has been observed. */
+  lastSet: string | null;
 }
 
 export function initialNetState(net: string, active: string, now: Ms): NetState {
@@ -146,34 +162,35 @@ export function initialNetState(net: string, active: string, now: Ms): NetState 
     net,
     active,
     portfolio: emptyNicConfig(now),
-    residents: NO_PREEXISTING_NIC_CONFIG,
-    missingSince: {},
-    linkLost: null,
+    dirty: true,
+    evaluation: { health: '', reason: '', wasUp: false, refused: null, unsuitable: null, lookAt: null },
+    progress: { phase: { is: 'idle' }, unfinished: null },
+    outcomes: {
+      switches: 0,
+      manual: false,
+      residents: NO_PREEXISTING_NIC_CONFIG,
+      leftOn: null,
+      retryAt: 0,
+      retries: 0,
+    },
+    linkLoss: null,
+    hostScripts: {},
     configuredFrom: null,
-    change: null,
-    unseen: [],
-    unseenSince: 0,
-    unfinished: null,
-    macs: {},
-    following: null,
-    macSet: null,
-    manual: false,
-    switches: 0,
-    refused: null,
-    unsuitable: null,
-    notMoved: '',
-    repairs: { times: 0, lastAt: 0, holdUntil: 0 },
-    retryAt: 0,
-    retries: 0,
+    learning: { missingSince: {}, notMoved: '' },
+    repairs: { wasComplete: false, times: 0, lastAt: 0, holdUntil: 0 },
+    ownAddresses: {},
+    mac: { originals: {}, move: null, lastSet: null },
     refusedRoutes: [],
     askAgainAt: null,
-    served: false,
-    wasUp: false,
-    dirty: true,
-    health: '',
-    reason: '',
-    lookAt: null,
   };
+}
+
+/** Discards what the mechanisms knew about the interface that was active before a failover. */
+export function forgetPreviousInterface(net: NetState): void {
+  net.linkLoss = null;
+  net.configuredFrom = null;
+  net.hostScripts = net.hostScripts.expectsIfup ? { expectsIfup: true } : {};
+  net.evaluation.refused = null;
 }
 
 export interface NetChangeRequest {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { updateLossEstimate, missedFramesThreshold } from '../../../../src/core/health/poller/window.js';
+import { updateLossEstimate } from '../../../../src/core/health/poller/loss-estimate.js';
+import { missedFramesThreshold } from '../../../../src/core/health/poller/window.js';
 import { Fabric } from '../fabric.js';
 
 const { env } = new Fabric({ nodes: { alpha: { eth0: 'A' } } }).hosts['alpha']!;

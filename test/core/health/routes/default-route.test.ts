@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { newPingTargetTracker } from '../../../../src/core/health/targets/target-state.js';
+import { newPingTargetTracker } from '../../../../src/core/health/targets/target-path.js';
 import type { Action } from '../../../../src/core/action.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
 import { updateDefaultRouteAlarms } from '../../../../src/core/health/routes/default-route.js';

@@ -68,7 +68,7 @@ describe('floating addresses during an interface failover', () => {
     bench.observe();
     const net = bench.state.nets['public']!;
     expect(net.portfolio.addresses.map(({ local }) => local).sort()).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
-    expect(net.unsuitable).toBeNull();
+    expect(net.evaluation.unsuitable).toBeNull();
   });
 });
 

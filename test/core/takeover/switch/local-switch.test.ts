@@ -310,7 +310,7 @@ describe('interface failover', () => {
     bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
     bench.observe();
     bench.pass(18_000);
-    expect(bench.state.nets['public']!.retryAt).toBeGreaterThan(bench.now);
+    expect(bench.state.nets['public']!.outcomes.retryAt).toBeGreaterThan(bench.now);
     bench.carrier('eth0', false);
     expect(bench.addresses('eth1')).toEqual(ALL);
   });
@@ -352,7 +352,7 @@ describe('interface failover', () => {
     Object.assign(bench.kernel.nics['eth0']!.addresses[0]!, { validS: 3600, flags: 0 });
     bench.start();
     expect(bench.state.alarms).toEqual({});
-    expect(bench.state.nets['public']!.unsuitable).toBeNull();
+    expect(bench.state.nets['public']!.evaluation.unsuitable).toBeNull();
   });
 
   it('an expiring floating address from a previous configuration does not disable interface failover on its network', () => {
@@ -361,7 +361,7 @@ describe('interface failover', () => {
     addresses.push({ ...addresses[0]!, local: '10.77.0.99', prefixLength: 32, flags: 0, validS: 27, protocol: 0xb7 });
     bench.start();
     expect(bench.state.alarms).toEqual({});
-    expect(bench.state.nets['public']!.unsuitable).toBeNull();
+    expect(bench.state.nets['public']!.evaluation.unsuitable).toBeNull();
   });
 
   it('addresses are deleted from a renamed NIC under its old name, by which the netlink worker finds it', () => {
