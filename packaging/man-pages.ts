@@ -53,8 +53,10 @@ function overview(commands: readonly CommandManifestEntry[], { description }: Ma
     ...section('NAME', [`baton \\- ${roff(description)}`]),
     ...section('SYNOPSIS', [`${bold('baton')} COMMAND [FLAGS]`]),
     ...section(
-      FIRST_COMMANDS.title.toUpperCase(),
-      Object.entries(FIRST_COMMANDS.entries).flatMap(([name, text]) => item(bold(name), text)),
+      'COMMON COMMANDS',
+      FIRST_COMMANDS.flatMap(({ entries }) => Object.entries(entries)).flatMap(([name, text]) =>
+        item(bold(`baton ${name}`), text),
+      ),
     ),
     ...section(
       'COMMANDS',

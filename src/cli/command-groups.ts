@@ -1,4 +1,4 @@
-/** Groups the commands by task, for `baton --help`, baton(1) and the command reference. */
+/** Groups the commands by task. */
 
 export interface CommandGroup {
   title: string;
@@ -6,15 +6,38 @@ export interface CommandGroup {
   entries: Readonly<Record<string, string>>;
 }
 
-export const FIRST_COMMANDS: CommandGroup = {
-  title: 'Try these first',
-  entries: {
-    'baton demo': 'Watch a demo cluster recover from failures',
-    'baton init': 'Set up a virtual IP on this host (as root)',
-    'baton status': 'Show the state of the cluster, once batond is running',
+/** The commands that `baton --help` shows. They are the ones that the guide needs. */
+export const FIRST_COMMANDS: readonly CommandGroup[] = [
+  {
+    title: 'Get started',
+    entries: {
+      demo: 'Watch a demo cluster recover from failures',
+      init: 'On the first server: create a cluster with a virtual IP',
+      join: 'On each further server: add it to the cluster',
+    },
   },
-};
+  {
+    title: 'See what is happening',
+    entries: {
+      status: 'Show what is served, by which node, and any problems',
+      why: 'Explain the state of a package, node, interface or network',
+      report: 'Show the uptime and the outages of each package',
+      doctor: 'Diagnose this host, before the first start or after a fault',
+    },
+  },
+  {
+    title: 'Make changes',
+    entries: {
+      'package move': 'Move a package (virtual IPs and programs) to another node',
+      'node halt': 'Take a node out of service, for example to patch it',
+      'node run': 'Return a node to service',
+      apply: 'Apply an edited configuration file to all nodes',
+      rollback: 'Return to an earlier configuration',
+    },
+  },
+];
 
+/** All commands, for `baton --help --all`, baton(1) and the command reference. */
 export const COMMAND_GROUPS: readonly CommandGroup[] = [
   {
     title: 'Set up',
@@ -37,7 +60,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
   {
     title: 'Inspect',
     entries: {
-      status: 'Show alarms, nodes, packages and interfaces',
+      status: 'Show what is served, by which node, and any problems',
       links: 'Show packet loss and latency, for example to find a bad cable',
       why: 'Explain the state of a package, node, interface or network',
       events: "Show this node's event log",

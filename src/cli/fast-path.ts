@@ -19,7 +19,7 @@ import { printLines } from './terminal.js';
 export async function tryFastPath(args: readonly string[]): Promise<boolean> {
   const [command, ...rest] = args;
   if (asksForGeneralHelp(args)) {
-    print(helpText(colorizerFor(process.stdout)));
+    print(helpText(colorizerFor(process.stdout), args.includes('--all')));
     return true;
   }
   if (command === '--version') {
@@ -32,7 +32,7 @@ export async function tryFastPath(args: readonly string[]): Promise<boolean> {
 /** Returns whether the arguments ask for help without naming a command. oclif would list the commands alphabetically. */
 function asksForGeneralHelp([first = 'help', ...rest]: readonly string[]): boolean {
   if (first === '-h') return true;
-  if (first === 'help') return rest.every((arg) => arg === '--help');
+  if (first === 'help') return rest.every((arg) => arg === '--help' || arg === '--all');
   if (first === '--help') return rest[0]?.startsWith('-') ?? true;
   return first.startsWith('-') && rest.includes('--help');
 }

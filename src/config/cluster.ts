@@ -156,6 +156,8 @@ export interface PackageProgram {
   detectsCrash?: true;
   /** The arguments of a `route` resource. They are not part of the digest, which covers them in the commands. */
   route?: string;
+  /** Set for a `route` or `rule` resource. It is not part of the digest either. */
+  isRouting?: true;
   /** The default timeout for the program's commands, and also the time from SIGTERM to SIGKILL. */
   timeoutMs: Ms;
   startTimeoutMs?: Ms;

@@ -203,6 +203,8 @@ export interface ProgramStatus {
   kind: ProgramRun['kind'];
   /** The systemd unit. It is absent if the program is named after it. */
   unit?: string;
+  /** Set for a route or a routing rule, which the label of a package leaves out. */
+  isRouting?: true;
   state: 'halted' | 'starting' | 'running' | 'degraded' | 'halting' | 'failed' | 'unclean';
   /** The number of restarts within the program's `restartWindow`. */
   restarts: number;

@@ -107,7 +107,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     const { code, stdout, stderr } = run('status', '--check');
     expect(stderr).toBe('');
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^cluster shop, node alpha\n/);
+    expect(stdout).toMatch(/^cluster shop, node alpha\n/m);
     expect(stdout).toMatch(/public +eth0 +primary +up .* 10\.77\.0\.1\/24/);
     expect(stdout).toMatch(/ +eth1 +standby +up .* ready/);
     expect(stdout).not.toContain('\u001b');

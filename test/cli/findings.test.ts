@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
+import { CATALOG } from '../../src/render/alarm/catalog.js';
 import { diagnoseCluster } from '../../src/cli/doctor/cluster-problems.js';
 import { healthyEvidence } from './healthy-host.js';
 import { noColors } from '../../src/render/text/colors.js';
@@ -104,5 +105,84 @@ test('a danger to the data is never folded under an outage that it does not expl
   expect(diagnose(status).map(({ title }) => title)).toEqual([
     'Package web is down',
     'Storage in use on the wrong node',
+  ]);
+});
+
+test('status suggests the doctor, and the doctor does not suggest itself', () => {
+  const alarm = {
+    what: 'rival-manager',
+    about: { net: 'public' },
+    text: 'another program keeps adding it',
+    since: 0,
+  } as const;
+  const daemon = daemonWith({ alarms: [alarm] });
+  expect(statusText(daemon, noColors).join('\n')).toContain('baton doctor');
+  expect(diagnoseCluster({ ...healthyEvidence, daemon })).toMatchObject([
+    { fix: expect.not.stringContaining('doctor') },
+  ]);
+  expect(Object.values(CATALOG).filter(({ action }) => action.includes('doctor'))).toEqual([]);
+});
+
+test('the label of a package leaves out its routes', () => {
+  const program = { kind: 'exec', state: 'running', restarts: 0 } as const;
+  const programs = [
+    { ...program, name: 'dnsmasq' },
+    { ...program, name: 'route', isRouting: true as const },
+  ];
+  expect(statusText(daemonWith({ packages: [{ ...web, programs }] }), noColors)[0]).toContain(
+    'web (10.77.0.100, dnsmasq) ',
+  );
+});
+
+const ready = { ok: true, blockers: [], why: [] };
+const reachable = (code: 'clients' | 'probed') =>
+  ({ state: 'reachable', code, probes: [], text: '', since: 0 }) as const;
+
+test.each([
+  {
+    why: 'clients are seen',
+    more: { packages: [{ ...web, ready, reachability: reachable('clients') }] },
+    lines: [
+      'HEALTHY   web (10.77.0.100) is being served by beta.',
+      'Clients are being answered.',
+      'alpha is ready to take over.',
+    ],
+  },
+  {
+    why: 'a probe is not a client',
+    more: { packages: [{ ...web, ready, reachability: reachable('probed') }] },
+    lines: [
+      expect.stringMatching(/^HEALTHY/),
+      "No client has been seen recently. baton's own probes are answered.",
+      'alpha is ready to take over.',
+    ],
+  },
+  {
+    why: 'a single node has no standby',
+    more: { peers: [], packages: [{ ...web, node: 'alpha' }] },
+    lines: [
+      expect.stringMatching(/^HEALTHY/),
+      'No client has been seen recently.',
+      expect.stringContaining('no standby node'),
+    ],
+  },
+  {
+    why: 'a disabled package is not served',
+    more: { packages: [{ ...web, state: 'halted', node: null, enabled: false, isStopped: true }] },
+    lines: ['NOTICE    web (10.77.0.100) is not running, because it is disabled.'],
+  },
+])('a status without problems begins with the verdict: $why', ({ more, lines }) => {
+  const text = statusText(daemonWith(more as Partial<NodeStatus>), noColors);
+  expect(text.slice(0, text.indexOf('')).map((line) => line.trim())).toEqual(lines);
+});
+
+test('the scheduling delay is shown only if it is abnormal, or on request', () => {
+  const daemon = daemonWith({});
+  const isShown = (it: DaemonStatus, isVerbose = false) =>
+    statusText(it, noColors, { isVerbose }).join().includes('scheduling delay');
+  expect([isShown(daemon), isShown(daemon, true), isShown({ ...daemon, lateness: { p99Ms: 80, maxMs: 90 } })]).toEqual([
+    false,
+    true,
+    true,
   ]);
 });

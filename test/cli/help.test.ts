@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { COMMAND_GROUPS, groupCommands } from '../../src/cli/command-groups.js';
+import { COMMAND_GROUPS, FIRST_COMMANDS, groupCommands } from '../../src/cli/command-groups.js';
 
 const manifest = JSON.parse(readFileSync('oclif.manifest.json', 'utf8')) as {
   commands: Record<string, { id: string }>;
@@ -13,11 +13,26 @@ function baton(...args: string[]): string {
   return execFileSync(process.execPath, ['bin/baton.js', ...args], { encoding: 'utf8', env });
 }
 
-test('every way to ask for help prints the commands by task, within 80 columns', () => {
+const entriesOf = (help: string): string[] => [...help.matchAll(/^ {2}(\S.*?) {2,}\S/gm)].map((it) => it[1]!);
+
+test('every way to ask for help prints a dozen commands, within 80 columns', () => {
   const help = baton('--help');
-  expect(help).toMatch(/^TRY THESE FIRST\n {2}baton demo [^]*^INSPECT\n {2}status /m);
+  expect(entriesOf(help)).toHaveLength(12);
+  expect(help).toContain('baton --help --all');
   expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
   for (const args of [[], ['-h'], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])
+    expect(baton(...args), args.join(' ')).toBe(help);
+});
+
+test('--all lists every command by task, within 80 columns', () => {
+  const help = baton('--help', '--all');
+  expect(entriesOf(help)).toEqual(COMMAND_GROUPS.flatMap(({ entries }) => Object.keys(entries)));
+  expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  for (const args of [
+    ['help', '--all'],
+    ['-h', '--all'],
+    ['--all', '--help'],
+  ])
     expect(baton(...args), args.join(' ')).toBe(help);
 });
 
@@ -36,6 +51,6 @@ test('every command is in exactly one group', () => {
 
 test('the help lists only commands that exist', () => {
   const names = commands.flatMap(({ id }) => [id.replace(':', ' '), id.replace(/:.*/, ' ...')]);
-  const listed = COMMAND_GROUPS.flatMap(({ entries }) => Object.keys(entries));
+  const listed = [...FIRST_COMMANDS, ...COMMAND_GROUPS].flatMap(({ entries }) => Object.keys(entries));
   expect(listed.filter((name) => !names.includes(name))).toEqual([]);
 });

@@ -95,7 +95,6 @@ test('the output of baton status matches its snapshot', () => {
               What to do: When the work is done, run on alpha: baton link unlock eth1
 
     cluster shop, node alpha
-    batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
 
     NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES                NOTES
     public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -                        ping target 10.77.0.254 does not answer

@@ -28,7 +28,8 @@ export default class Status extends BatonCommand {
     watch: Flags.boolean({ char: 'w', description: 'Refresh every second until interrupted', default: false }),
     verbose: Flags.boolean({
       char: 'v',
-      description: 'Also show the term, the version of the cluster state and the remaining lease',
+      description:
+        'Also show the internals: the scheduling delay, the configuration revision, the term, the lease and the gate',
       default: false,
     }),
     check: Flags.boolean({

@@ -44,7 +44,7 @@ function diagnoseFinding(finding: Finding, facts: HostFacts): Diagnosis | null {
       'Check the cables, switches and firewalls on that network. To see all heartbeat paths, run: baton links';
     return { what: 'path', severity: 'warning', text, fix };
   }
-  const [advice] = adviceLines(finding);
+  const [advice] = adviceLines({ ...finding, suggestsDoctor: false });
   if (advice === undefined || EXAMINED.includes(kind)) return null;
   const isError = finding.severity === 'critical' && alike.some((it) => it.service?.cause !== 'changing');
   // The doctor has probed the silent nodes, so its own advice about the quorum rests on better evidence.

@@ -14,29 +14,31 @@ export function revisionOriginText({ by, cause, why }: Partial<RevisionOrigin>):
   return cause === 'applied' ? `applied on ${by}` : `loaded from the file on ${by} at startup`;
 }
 
-export function configStatusText(daemon: DaemonStatus, paint: Colorizer): string[] {
+export function configStatusText(daemon: DaemonStatus, paint: Colorizer, isVerbose = false): string[] {
   const { file, now } = daemon.status;
-  const lines = [...(file ? [revisionText(file, now, paint)] : []), ...diskText(daemon), ...versionsText(daemon)];
-  return lines.map((line, i) => (file && i === 0 ? line : paint.warn(line)));
+  const unusual = file && unusualRevisionText(file, now);
+  return [
+    ...(file && !unusual && isVerbose ? [paint.dim(revisionText(file))] : []),
+    ...[...(unusual ? [unusual] : []), ...diskText(daemon), ...versionsText(daemon)].map(paint.warn),
+  ];
 }
 
-function revisionText(file: ConfigRevisionStatus, now: number, paint: Colorizer): string {
+function revisionText(file: ConfigRevisionStatus): string {
+  return `configuration: revision ${file.number}, ${revisionOriginText(file)}`;
+}
+
+function unusualRevisionText(file: ConfigRevisionStatus, now: number): string | null {
   const { number, departs, state, backAt, missing } = file;
   if (missing !== undefined)
-    return paint.warn(`This node serves with an older configuration file than revision ${missing.number}.`);
+    return `This node serves with an older configuration file than revision ${missing.number}.`;
   if (departs === 'edited')
-    return paint.warn(
-      `This node was started with an edited configuration file instead of revision ${number}. To see the changes, run: baton plan`,
-    );
+    return `This node was started with an edited configuration file instead of revision ${number}. To see the changes, run: baton plan`;
   if (departs === 'went-back')
-    return paint.warn(
-      `This node has rolled back from configuration revision ${number} independently of the other nodes.`,
-    );
-  const summary = `configuration: revision ${number}, ${revisionOriginText(file)}`;
+    return `This node has rolled back from configuration revision ${number} independently of the other nodes.`;
+  const summary = revisionText(file);
   const left = formatTimeSpan(Math.max(0, (backAt ?? now) - now));
-  if (state === 'unconfirmed')
-    return paint.warn(`${summary}; it will roll back in ${left} unless you run: baton apply --keep`);
-  return state === 'trial' ? paint.warn(`${summary}; the probation period ends in ${left}`) : paint.dim(summary);
+  if (state === 'unconfirmed') return `${summary}; it will roll back in ${left} unless you run: baton apply --keep`;
+  return state === 'trial' ? `${summary}; the probation period ends in ${left}` : null;
 }
 
 function diskText({ diskFile }: DaemonStatus): string[] {

@@ -1,5 +1,5 @@
 /**
- * Formats the text output of `baton status`: first the problems, then the cluster, then the NICs and networks of this
+ * Formats the text output of `baton status`: first the verdict or the problems, then the cluster, then the NICs and networks of this
  * node.
  */
 import type { DaemonStatus } from '../../client/document.js';
@@ -9,11 +9,15 @@ import { clusterText } from '../../render/text/cluster-text.js';
 import { configStatusText } from './config-status-text.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { problemsText } from './problem-text.js';
+import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
 import { nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatTimeSpan } from '../../render/text/words.js';
+
+/** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
+const NORMAL_DELAY_MS = 50;
 
 function notes(nic: NicStatus, now: number, paint: Colorizer): string {
   const parts: string[] = [];
@@ -100,6 +104,12 @@ function netTable({ status }: DaemonStatus, paint: Colorizer): string[] {
   return formatTable(columns, rows, paint.dim);
 }
 
+function daemonText({ version, uptimeMs, lateness }: DaemonStatus, paint: Colorizer, isVerbose: boolean): string[] {
+  const isLate = lateness.p99Ms > NORMAL_DELAY_MS;
+  const text = `batond ${version}, up ${formatTimeSpan(uptimeMs)}; scheduling delay ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`;
+  return isLate ? [paint.warn(text)] : isVerbose ? [paint.dim(text)] : [];
+}
+
 interface StatusTextOptions {
   /** The number of columns of the terminal. */
   width?: number;
@@ -109,17 +119,16 @@ interface StatusTextOptions {
 
 export function statusText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions = {}): string[] {
   const { width = Infinity, isVerbose = false, omitsProblems = false } = options;
-  const { status, lateness } = daemon;
+  const { status } = daemon;
+  const problems = diagnose(status);
   const lines = [
-    ...(omitsProblems ? [] : problemsText(diagnose(status), paint)),
+    ...(problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : []),
+    ...(omitsProblems ? [] : problemsText(problems, paint)),
     `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
-    paint.dim(
-      `batond ${daemon.version}, up ${formatTimeSpan(daemon.uptimeMs)}; scheduling delay ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
-    ),
-    ...configStatusText(daemon, paint),
+    ...daemonText(daemon, paint, isVerbose),
+    ...configStatusText(daemon, paint, isVerbose),
   ];
   const cluster = clusterText(daemon, paint, isVerbose);
-  if (status.membership !== null) lines.push('');
   lines.push(...cluster, ...keyRotationText(status.keys, status.node, paint));
   lines.push('', ...nicTable(daemon, paint, width), '', ...netTable(daemon, paint));
   const ignored = foreignFrameCounts(status.dropped).map((it) => `${formatCount(it.count)} ${it.text}`);

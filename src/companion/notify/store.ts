@@ -106,7 +106,7 @@ export class NotifyStateStore {
         this.#written = content;
         this.writeError = null;
       } catch (error) {
-        this.writeError = `${this.#path} cannot be written, so notifications may be lost or repeated after a restart: ${(error as Error).message}`;
+        this.writeError = `${this.#path} cannot be written, so notifications may be lost or repeated after a restart (${(error as Error).message}). Free some space on that file system, or repair it`;
       }
     });
     return this.#writing;

@@ -155,9 +155,10 @@ export function buildProgramFromConfig(
 /** Adds the fields that the configuration's digest must not cover. */
 export function withUndigestedFields(
   program: PackageProgram,
-  { exec, ocf, systemd, route }: ProgramOfFile,
+  { exec, ocf, systemd, route, rule }: ProgramOfFile,
 ): PackageProgram {
-  if (route !== undefined) return { ...program, route };
+  if (route !== undefined) return { ...program, route, isRouting: true };
+  if (rule !== undefined) return { ...program, isRouting: true };
   const options = exec ?? ocf ?? systemd;
   if (options === undefined || program.commands.monitor === undefined) return program;
   return 'every' in options && options.every !== undefined ? program : { ...program, detectsCrash: true };

@@ -37,7 +37,7 @@ export function catalogEntry(code: string): AlarmEntry {
     news: [`{node} has the alarm ${code}`, `The alarm ${code} on {node} has ended`],
     meaning: 'This alarm was raised by a different version of baton.',
     effect: 'This version of baton does not know how the alarm affects clients.',
-    action: 'Run `baton doctor` on the node that raised the alarm, and see the manual of the version that runs there.',
+    action: 'Run `baton status` on the node that raised the alarm, and see the manual of the version that runs there.',
     page: 'docs/operating/troubleshooting.md',
   };
 }

@@ -45,6 +45,8 @@ export interface AlarmEntry extends ProblemTraits {
   /** The effect on clients in general. `describeAlarm` gives the effect at a given moment. */
   effect: string;
   action: string;
+  /** Set if `baton doctor` can find the cause. `action` does not say so, because the doctor prints it too. */
+  suggestsDoctor?: true;
   /** The page of the manual that explains the background, as a path from the root of the repository. */
   page: string;
   /** The alarm always means that clients cannot reach a package, or that this node may not serve any. */
@@ -75,3 +77,5 @@ export function advised(statement: string, advice: string, command?: string): Al
   const text = `${statement}. ${advice}`;
   return command === undefined ? { text, statement } : { text: `${text}: ${command}`, statement, command };
 }
+
+export const DOCTOR_HINT = '`baton doctor` helps to find the cause.';

@@ -15,7 +15,7 @@ import {
   type PackageNotUpReason,
   type ServiceFault,
 } from '../../core/reporting/availability.js';
-import { formatPackageLabel } from '../../core/placement/reporting/wording.js';
+import { formatPackageLabel, namesForLabel } from '../../core/placement/reporting/wording.js';
 import { describeServiceFault } from '../wording/service-fault.js';
 
 /**
@@ -79,7 +79,7 @@ export function serviceState(status: NodeStatus, pkg: PackageStatus): ServiceSta
     node: record.node,
     doubt: record.doubt,
     addresses: clientAddresses(pkg),
-    programs: pkg.programs?.map(({ name }) => name) ?? [],
+    programs: namesForLabel(pkg.programs ?? []),
     ...finding,
     evidence: finding.state === 'up' ? evidenceOfService(pkg) : finding.reason,
   };

@@ -35,6 +35,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         severity,
         effect,
         action: locatedAdvice(status, alarm) ?? action,
+        suggestsDoctor: catalogEntry(code).suggestsDoctor,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
         topic: sharedDelay ?? (isLost ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`),

@@ -4,6 +4,7 @@
  */
 import { effectWithoutPackages } from '../alarm/describe.js';
 import { fixSentence } from '../alarm/fix.js';
+import { DOCTOR_HINT } from '../alarm/entry.js';
 import { servicesSummary } from '../alarm/service-state.js';
 import type { NodeStatus } from '../../core/status.js';
 import { alarmFindings } from './alarm-findings.js';
@@ -92,8 +93,9 @@ function groupByCause(findings: readonly Finding[]): Map<Finding, Finding[]> {
 }
 
 /** Returns what to do, with the fix first. */
-export function adviceLines({ fix, action }: Advice): string[] {
-  return [...(fix ? [fixSentence(fix)] : []), ...(action === undefined ? [] : [action])];
+export function adviceLines({ fix, action, suggestsDoctor }: Advice): string[] {
+  const hint = suggestsDoctor ? ` ${DOCTOR_HINT}` : '';
+  return [...(fix ? [fixSentence(fix)] : []), ...(action === undefined ? [] : [`${action}${hint}`])];
 }
 
 /** Returns the text of everything that `baton status --check` reports, including what it folds under a cause. */

@@ -8,6 +8,8 @@ export interface Advice {
   fix?: Fix | undefined;
   /** Full sentences that say what to do apart from `fix`. Commands are in backquotes. */
   action?: string | undefined;
+  /** Whether `baton doctor` can find the cause. */
+  suggestsDoctor?: boolean | undefined;
 }
 
 /** Identifies what a finding is about, such as `node beta`, `nics alpha` or `alarm no-quorum`. It need not be unique. */

@@ -79,6 +79,7 @@ function explainByAlarm(
     why: [...(statesVerdict ? [service.reason] : []), alarm.text.replace(/\.$/, '')],
     facts: [statesVerdict && verdictFacts(pkg, service), alarm.what, alarm.about, alarm.report.node],
     action: describeAlarm(alarm, alarm.report, [service]).action,
+    suggestsDoctor: catalogEntry(alarm.what).suggestsDoctor,
     covers: [`alarm ${alarm.what}`],
   };
 }

@@ -28,7 +28,7 @@ const PLACEMENT: Readonly<Record<PlacementCause, string>> = {
   follows: 'the package has to run on the same node as a package that it depends on',
   'gives-way': 'another package needs that node',
   rallies: 'a package that depends on this one can run on the new node',
-  resumed: 'the package can run again',
+  resumed: 'the reason for stopping the package had ended',
   'cluster-halted': 'an operator stopped all packages',
   'package-halted': 'an operator stopped the package',
   disabled: 'the package is disabled',

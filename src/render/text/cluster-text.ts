@@ -51,7 +51,7 @@ export function clusterText({ status }: DaemonStatus, paint: Colorizer, isVerbos
 }
 
 function membershipText(
-  { gate }: NodeStatus,
+  { gate, node, packages }: NodeStatus,
   membership: MembershipStatus,
   paint: Colorizer,
   isVerbose: boolean,
@@ -64,12 +64,14 @@ function membershipText(
       ? paint.bad(`no coordinator${showsVotes ? '' : why}`)
       : `coordinator ${paint.bold(coordinator)}`;
   const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${formatTimeSpan(leaseLeftMs)} left`;
+  // The gate of a standby is closed by design.
+  const shouldBeOpen = packages.some((pkg) => pkg.node === node && pkg.state === 'running' && pkg.addresses.length > 0);
   const parts = [
     who,
     ...(isVerbose ? [`term ${term}`, stateVersionText(membership)] : []),
     ...(showsVotes ? [quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`)] : []),
     ...(isVerbose || leaseLeftMs === null ? [lease] : []),
-    gate === 'open' ? paint.good('gate open') : `gate ${gate}`,
+    ...(shouldBeOpen && gate === 'closed' ? [paint.bad('gate closed')] : isVerbose ? [`gate ${gate}`] : []),
   ];
   if (arbiter !== undefined) parts.push(arbiterState(arbiter, paint));
   return [parts.join(', '), ...(showsVotes ? votersText(membership, paint) : []), ...fencesText(membership, paint)];

@@ -1,4 +1,5 @@
 /** Keeps the reference page of alarms in step with the code. To regenerate alarms.md, run this file with `--update`. */
+import { DOCTOR_HINT } from '../../../src/render/alarm/entry.js';
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
@@ -65,7 +66,7 @@ function section([code, entry]: [string, AlarmEntry]): string {
 **${entry.title}.** ${entry.meaning}
 
 - **Effect on clients:** ${entry.effect}
-- **What to do:** ${entry.action}
+- **What to do:** ${entry.action}${entry.suggestsDoctor ? ` ${DOCTOR_HINT}` : ''}
 - **Severity:** ${severityOf(entry)}
 - **See also:** [${pageTitle}](${posix.relative('docs/reference', entry.page)})
 `;

@@ -107,7 +107,7 @@ ${detailRow(
   'Banned from',
   barred.map((where) => statusChip({ tone: 'warn', text: where })),
 )}${renderLockStatusRow(snapshot, 'package', name)}
-${detailRow('Evidence', isUp ? [service.evidence] : [])}${detailRow('Reason', reasons.slice(0, 1).map(reasonText))}</dl>
+${detailRow('Evidence', isUp ? [service.evidence] : [])}${detailRow('Last decision', reasons.slice(0, 1).map(reasonText))}</dl>
 <div class="buttons">${moves}${lockButton('package', name, pkg.locked)}</div></details>`;
 }
 

@@ -15,8 +15,12 @@ export function formatPackageLabel(name: string, addresses: readonly string[], p
 
 export function packageLabel(pkg: Package): string {
   const addresses = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
-  const programs = programsInStartOrder(pkg).map(({ name }) => name);
-  return formatPackageLabel(pkg.name, addresses, programs);
+  return formatPackageLabel(pkg.name, addresses, namesForLabel(programsInStartOrder(pkg)));
+}
+
+/** Leaves out routes and rules, whose names do not help to recognize the package. */
+export function namesForLabel(programs: readonly { name: string; isRouting?: true }[]): string[] {
+  return programs.filter(({ isRouting }) => !isRouting).map(({ name }) => name);
 }
 
 /** Returns the label of the named package, or just its name if it has been removed from the configuration. */

@@ -30,12 +30,12 @@ export function programStatuses(
   now: Ms,
 ): ProgramStatus[] {
   const leftover = findLeftoverProgram(env, pkg.name, programState);
-  return programsInStartOrder(pkg).map(({ id, name, kind, commands, restartWindowMs }) => {
+  return programsInStartOrder(pkg).map(({ id, name, kind, commands, restartWindowMs, isRouting }) => {
     const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
     const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
     const state = leftover?.program === id ? 'unclean' : stateOf(programState, start);
     const unit = kind === 'systemd' ? commands.start.at(-1)! : name;
-    return { name, kind, ...(unit !== name && { unit }), state, restarts };
+    return { name, kind, ...(unit !== name && { unit }), ...(isRouting && { isRouting }), state, restarts };
   });
 }
 

@@ -92,8 +92,8 @@ export const CONFIGURATION_ALARMS = {
     news: ['A file on {node} has unsafe permissions', 'The file permissions on {node} are safe again'],
     meaning: 'A user other than root can change the configuration file, or a script that is named in it.',
     effect: 'Clients are not affected. The commands that are already active keep running, but new ones are refused.',
-    action:
-      'Review the file for unauthorized changes, and correct its owner or mode. `baton doctor` lists every such file with its fix.',
+    action: 'Review the file for unauthorized changes, and correct its owner or mode.',
+    suggestsDoctor: true,
     page: 'docs/operating/security.md',
     text: ({ error }) => error,
   },

@@ -104,9 +104,10 @@ export const DAEMON_ALARMS = {
     news: ['{node} cannot deliver notifications', '{node} can deliver notifications again'],
     per: [],
     isOneProblem: true,
-    meaning: 'A receiver of notifications has failed three times in a row, or has rejected a message.',
+    meaning:
+      'A receiver of notifications has failed three times in a row or has rejected a message, or the queue of messages cannot be stored.',
     effect: 'Clients are not affected, but you may not be notified of other problems.',
-    action: 'Check the receiver and its settings, then run `baton notify test`.',
+    action: 'Fix the cause that the alarm names, then run `baton notify test`.',
     page: 'docs/operating/notifications.md',
     text: ({ error }) => error,
   },

@@ -152,7 +152,8 @@ export const NETWORK_ALARMS = {
       "The kernel refused to add or remove an address, a route or a macvlan interface, or has not answered. The alarm text includes the kernel's error.",
     effect:
       'Clients cannot reach an address that could not be added, and a missing route cuts off the clients behind it.',
-    action: "Fix the cause of the kernel's error; `baton doctor` and `dmesg` may show it. baton retries automatically.",
+    action: "Fix the cause of the kernel's error, which `dmesg` may show. baton retries automatically.",
+    suggestsDoctor: true,
     page: 'docs/configuring/host-network.md',
     rootCause: { network: 2, other: 4 },
     isAboutPackage: true,
@@ -269,8 +270,8 @@ export const NETWORK_ALARMS = {
     meaning:
       'Another program repeatedly removes or adds addresses or routes that baton manages, and baton keeps correcting them.',
     effect: 'Clients may see a short interruption each time.',
-    action:
-      'Run `baton doctor` to find the program, usually a network manager or a DHCP client, and stop it from managing those addresses.',
+    action: 'Find the program, usually a network manager or a DHCP client, and stop it from managing those addresses.',
+    suggestsDoctor: true,
     page: 'docs/configuring/host-network.md',
     text: ({ on, does, items }) => `another program keeps ${does} ${items.join(', ')} on ${on}`,
   },
@@ -307,7 +308,8 @@ export const NETWORK_ALARMS = {
     effect:
       'The lease cannot be renewed in the kernel, so the virtual IPs on this node stop answering when it expires.',
     action:
-      'Run `baton doctor` to check that nftables works on this node. To move the packages to other nodes in the meantime, run `baton surrender`.',
+      'Check that nftables works on this node. To move the packages to other nodes in the meantime, run `baton surrender`.',
+    suggestsDoctor: true,
     page: 'docs/configuring/gate.md',
     rootCause: { address: 1 },
     explains: ['address'],

@@ -15,8 +15,8 @@ export const NODE_ALARMS = {
       'No heartbeat has arrived from another node for `nodeTimeout`, on any path. The node is powered off, hangs or is cut off from the network, or its batond has died.',
     effect:
       'The packages of that node are down until they have failed over. After that, clients are served normally, but the cluster has less redundancy.',
-    action:
-      'Check the power and the network of NODE, and run `systemctl status batond` there. `baton doctor` on this node narrows down the cause.',
+    action: 'Check the power and the network of NODE, and run `systemctl status batond` there.',
+    suggestsDoctor: true,
     page: 'docs/operating/troubleshooting.md',
     explains: ['node', 'quorum', 'changing'],
     text: ({ node }) => `${node} is offline: no heartbeats arrive from it on any network`,

@@ -16,7 +16,8 @@ export const QUORUM_ALARMS = {
     effect:
       'This node serves no packages. If the nodes that it cannot reach have a quorum, they serve the packages. Otherwise all packages are down.',
     action:
-      'Bring the missing nodes or the arbiter back online; `baton doctor` helps to find the cause. Only if you are certain that the missing nodes are powered off, run `baton cluster run --force`.',
+      'Bring the missing nodes or the arbiter back online. Only if you are certain that the missing nodes are powered off, run `baton cluster run --force`.',
+    suggestsDoctor: true,
     page: 'docs/configuring/quorum.md',
     isOutage: true,
     explains: ['quorum'],

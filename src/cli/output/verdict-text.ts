@@ -1,0 +1,64 @@
+/** Formats the top of `baton status` when it has found no problem. */
+import type { NodeStatus } from '../../core/status.js';
+import { onlineNodeNames } from '../../render/alarm/heard.js';
+import { servicesSummary, serviceStates } from '../../render/alarm/service-state.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { abbreviateList } from '../../render/text/words.js';
+
+const LABEL_WIDTH = 'CRITICAL  '.length;
+
+/** Says what is served and by whom, whether clients are answered, and which standby is ready. */
+export function verdictText(status: NodeStatus, paint: Colorizer): string[] {
+  const services = serviceStates(status);
+  // A disabled package is no problem, but it is not being served either.
+  const isServed = services.every(({ state }) => state === 'up');
+  const label = isServed ? paint.good('HEALTHY'.padEnd(LABEL_WIDTH)) : paint.warn('NOTICE'.padEnd(LABEL_WIDTH));
+  const details = [clientsText(status), [...standbyNodesText(status), ...standbyNicsText(status)].join(' ')];
+  return [
+    `${label}${servicesSummary(services) || `Every network of ${status.node} is up.`}`,
+    ...details.filter((line) => line !== '').map((line) => `${' '.repeat(LABEL_WIDTH)}${line}`),
+    '',
+  ];
+}
+
+function clientsText({ packages }: NodeStatus): string {
+  const served = packages.filter(({ state, addresses }) => state === 'running' && addresses.length > 0);
+  const answered = served.filter(({ reachability }) => reachability?.code === 'clients');
+  const probed = served.filter(({ reachability }) => reachability?.state === 'reachable');
+  if (served.length === 0) return '';
+  if (answered.length === served.length) return 'Clients are being answered.';
+  const unseen = served.filter((pkg) => !answered.includes(pkg));
+  const whose = answered.length > 0 ? `Clients are being answered, but none of ${namesOf(unseen)}` : 'No client';
+  const isProbed = unseen.every((pkg) => probed.includes(pkg));
+  return `${whose} has been seen recently.${isProbed ? " baton's own probes are answered." : ''}`;
+}
+
+/** The status does not say which node would be chosen, so the sentence names all that are in service. */
+function standbyNodesText(status: NodeStatus): string[] {
+  const running = status.packages.filter(({ state }) => state === 'running');
+  if (running.length === 0) return [];
+  if (status.peers.length === 0) return ['There is no standby node. To add one, run "baton join" on it.'];
+  const covered = running.filter(({ ready }) => ready?.ok === true && ready.blockers.length === 0);
+  const standbys = onlineNodeNames(status).filter(
+    (name) => !status.halted.includes(name) && covered.some(({ node }) => node !== name),
+  );
+  if (covered.length === 0 || standbys.length === 0) return [];
+  const what = covered.length < running.length ? ` ${namesOf(covered)}` : '';
+  if (covered.some(({ node }) => standbys.includes(node!)))
+    return [`Another node is ready to take over${what || ' each package'}.`];
+  return [`${standbys.join(' or ')} is ready to take over${what}.`];
+}
+
+function standbyNicsText({ node, nics }: NodeStatus): string[] {
+  const ready = nics.filter((nic) => nic.ready?.ok === true && nic.carrying.length === 0);
+  if (ready.length === 0) return [];
+  return [
+    ready.length === 1
+      ? `The standby interface ${namesOf(ready)} of ${node} is ready.`
+      : `The standby interfaces ${namesOf(ready)} of ${node} are ready.`,
+  ];
+}
+
+function namesOf(items: readonly { name: string }[]): string {
+  return abbreviateList(items.map(({ name }) => name));
+}
