@@ -1,5 +1,5 @@
 /**
- * Decides which writes of the gate can be made with packets instead of transactions, and with which timeouts.
+ * Decides which writes of the gate can be made with packets instead of transactions, and with which timeouts (rule G9).
  * The real gate and the simulated gate share these decisions.
  */
 import { isDeepEqual } from '../src/core/base/equality.js';

@@ -8,7 +8,7 @@ test.each([
   { profile: 'calm', leaseMs: 4740.2, renewLateMaxMs: 50, tokens: [25, 50], longest: 4713 },
   // A kernel may round a timeout below its tick to zero, which means that the token never expires.
   { profile: 'a token shorter than a tick', leaseMs: 44, renewLateMaxMs: 4.4, tokens: [10, 10], longest: 32 },
-])('G4: the timeouts of packets follow the timing: $profile', ({ leaseMs, renewLateMaxMs, tokens, longest }) => {
+])('G9: the timeouts of packets follow the timing: $profile', ({ leaseMs, renewLateMaxMs, tokens, longest }) => {
   const timeouts = packetTimeouts(leaseMs, renewLateMaxMs);
   expect([timeouts.tokens, timeouts.leases[0]]).toEqual([tokens, longest]);
   expect(timeouts.leases.length).toBeLessThan(60);
@@ -28,7 +28,7 @@ test.each([
   { why: 'closing', change: { leaseEnd: null }, expected: false },
   { why: 'other addresses', change: { held: [] }, expected: false },
   { why: 'a relay', change: { relays: [{ id: 'web' } as GateRelay] }, expected: false },
-])('G4: whether packets may write $why', ({ change, expected }) => {
+])('G9: whether packets may write $why', ({ change, expected }) => {
   const written = { held: ['10.77.0.100'], leaseEnd: 500 };
   expect(isExtension(written, { ...written, leaseEnd: 700, ...change }, 0, 1000)).toBe(expected);
 });

@@ -45,6 +45,20 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     seed: 1,
   },
   {
+    name: 'late-packet-renews',
+    plants: 'a packet renews the lease although its token and the lease have expired',
+    edits: [
+      {
+        file: 'drivers/simulator/kernel/gate.ts',
+        find: 'this.#clock.now >= token.end || !this.isOpen()',
+        replace: 'false',
+      },
+    ],
+    caughtBy: ['S1', 'S2', 'S9', 'S11'],
+    aim: 'stop-in-the-gate',
+    seed: 23,
+  },
+  {
     name: 'lease-loss-ignored',
     plants: 'a node whose lease has expired keeps serving and renewing its gate until it is told to stop',
     edits: [

@@ -14,7 +14,7 @@ describeClusterOn('5.10');
 describeClusterOn('6.12');
 
 it.each(['5.10', '6.1', '6.12'] as const)(
-  'G4: packets renew the lease on Linux %s',
+  'G9: packets renew the lease on Linux %s',
   { timeout: 3_600_000 },
   (version) => withVmFixture(version, (fixture) => runGateTests(fixture, GATE_SELECTIONS.packets)),
 );

@@ -62,7 +62,7 @@ export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
 export interface FirewallGateChannel extends ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput> {
   /** Prepares the tables for the daemon's exit, after the actions that were posted before. */
   release?(): void;
-  /** The reason why lease renewals are nftables transactions instead of packets, if they are. */
+  /** The reason why lease renewals are nftables transactions instead of packets (rule G9), if they are. */
   readonly renewalProblem?: string | null;
   /** It is absent if there is no table in which clients could be counted. */
   readonly clientRules?: ClientRulePort;

@@ -1,5 +1,5 @@
 /**
- * Extends the lease with packets, so that a renewal never waits for another program's nftables transaction.
+ * Extends the lease with packets, so that a renewal never waits for another program's nftables transaction (rule G9).
  * It takes the same steps as a write with transactions. Whatever it cannot do is left to such a write.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

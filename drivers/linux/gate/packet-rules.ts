@@ -1,5 +1,5 @@
 /**
- * Defines the rules and the frames with which batond extends the lease without a transaction. Each table that
+ * Defines the rules and the frames with which batond extends the lease without a transaction (rule G9). Each table that
  * has a `lease` set gets the chain `renew`, which sees the frames that batond sends on `lo`: an ARP frame for the ARP
  * table, and an IPv4 frame for the others. A frame has a step, a key and the previous key:
  *

@@ -12,7 +12,7 @@ import { LEASE_ETHERTYPES } from './rule-parts.js';
 import { addToGateList, ARP_GATE_TABLE, flushGateList, INET_GATE_TABLE, GATE_TOKEN_KEY_BYTES } from './rules.js';
 
 /**
- * A packet changes only the time that a lease has left, and nft(8) cannot load a listing in which that exceeds
+ * A packet changes only the time that a lease has left (rule G9), and nft(8) cannot load a listing in which that exceeds
  * the timeout. The timeout may therefore be longer than the lease.
  */
 type LeaseTimes = Record<'timeoutMs' | 'leftMs', Ms>;

@@ -27,7 +27,7 @@ import type { Driver } from '../../driver.js';
 import type { ArbiterConnection } from '../arbiter/arbiter-calls.js';
 import type { Timer } from '../clock.js';
 import type { SimulatedStateDisk } from '../host/disk.js';
-import { SimulatedGateWorker } from './gate-worker.js';
+import { packetTimeoutsOf, SimulatedGateWorker } from './gate-worker.js';
 import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import { SimulatedClientCounter } from '../kernel/client-counter.js';
 import { reportedNeighbourState } from '../kernel/neighbours.js';
@@ -169,6 +169,7 @@ export class SimulatorDriver implements Driver {
       random: random.stream('gate'),
       floating,
       tokenMs: timing.renewLateMaxMs,
+      timeouts: packetTimeoutsOf(timing),
       now: () => this.now(),
       written: (id, outcome, tookMs) => this.#deliver({ kind: 'gate-written', id, outcome, tookMs }),
       lost: (input) => this.#deliver(input),
@@ -186,7 +187,7 @@ export class SimulatorDriver implements Driver {
     this.#watched = [...next.nics, ...next.macvlans];
     for (const nic of this.#carriers.keys()) if (!next.nics.includes(nic)) this.#carriers.delete(nic);
     this.#options.host.gate.idOn = next.wiring.idOn;
-    this.#gate?.applyConfig(next.wiring.floating ?? [], next.timing.renewLateMaxMs);
+    this.#gate?.applyConfig(next.wiring.floating ?? [], next.timing.renewLateMaxMs, packetTimeoutsOf(next.timing));
     this.#scheduleCarrierPoll();
   }
 

@@ -2,7 +2,7 @@
  * Simulates the worker that writes the lease to nftables in three steps: add an expiring token, check the lease, and
  * commit if the token still exists (rules G2 to G4). Each transaction takes as long as a kernel commit. The process may
  * be frozen between any two steps, but a submitted transaction still completes. A plain renewal takes the same steps with
- * packets, which can wait in a queue just as long.
+ * packets (rule G9), which can wait in a queue just as long.
  */
 import type { Timing } from '../../../src/config/cluster.js';
 import type { Action } from '../../../src/core/action.js';

@@ -214,7 +214,7 @@ export class SimulatedFirewallGate {
     return 'done';
   }
 
-  /** Restarts the timeout of a running lease with a packet, if the token from `arm` has not expired. */
+  /** Rule G9: restarts the timeout of a running lease with a packet, if the token from `arm` has not expired. */
   extend(key: number, forMs: Ms): 'done' | 'token-over' {
     const token = this.#token;
     if (token?.key !== key || this.#clock.now >= token.end || !this.isOpen()) return 'token-over';

@@ -1,5 +1,5 @@
 /**
- * Tests the renewal of the lease with packets on the real kernel. The lease and the token are long, so that no
+ * Tests the renewal of the lease with packets on the real kernel (rule G9). The lease and the token are long, so that no
  * result depends on the host's speed. `gate-kernel.test.ts` suspends the writer at each step.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -93,7 +93,7 @@ async function startSender(namespace = node): Promise<(request: ToFrames) => Pro
 
 const markOfRules = (): number => Number(/meta mark != (\w+)/.exec(nft('list chain arp baton renew'))![1]);
 
-describe.skipIf(!asRoot)('G4: renewing the lease with packets (needs root)', { timeout: 600_000 }, () => {
+describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { timeout: 600_000 }, () => {
   beforeEach(() => {
     [node, client, processes] = [new Namespace('renewal', 'a'), new Namespace('renewal', 'b'), []];
     node.ip(`link add eth0 up type veth peer name eth0 netns ${client.name}`);
