@@ -24,6 +24,8 @@ import { currentReports, observePackage } from './placement/reporting/observatio
 import * as change from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import type { PathTableStatus } from './reporting/link-status.js';
+import { hasLostDefaultRoute } from './health/routes/default-route.js';
+import { isProbablyCutOff } from './health/targets/reach.js';
 import * as health from './health/monitor.js';
 import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js';
 import type { Input, Ms, NicObservation } from './input.js';
@@ -158,6 +160,12 @@ export class Node {
     return assessAvailability(facts);
   }
 
+  isProbablyCutOff(now: Ms): boolean {
+    const { health: state } = this.state;
+    for (const nic in state.nics) if (isProbablyCutOff({ env: this.#env, state, now }, state.nics[nic]!)) return true;
+    return false;
+  }
+
   /** Returns the part of the status that decides whether clients are served, for one package that runs on `node`. */
   serviceFacts(now: Ms, pkg: Package, node: string): ServiceFacts {
     const { state } = this;
@@ -168,6 +176,9 @@ export class Node {
     const failures = hasFailure
       ? { nodes: { [node]: { health: 'alive' as const, checks: { [pkg.name]: result } } }, wording: env.wording }
       : undefined;
+    const lacksDefaultRoute = pkg.resources.some(
+      (it) => it.kind === 'address' && hasLostDefaultRoute(state.health, it.address.family),
+    );
     return {
       node,
       netsDown: (clientNetsByPackage(env.cluster)[pkg.name] ?? []).filter(
@@ -180,7 +191,13 @@ export class Node {
       reachability: state.reachability.packages[pkg.name]?.finding,
       ports: undefined,
       hasAlarm: (what) => `${what} ${pkg.name}` in state.packages.alarms,
-      local: isHere ? takeover.localServiceFacts(env, state.takeover, now, pkg) : null,
+      local: isHere
+        ? {
+            ...takeover.localServiceFacts(env, state.takeover, now, pkg),
+            lacksDefaultRoute,
+            isProbablyCutOff: this.isProbablyCutOff(now),
+          }
+        : null,
     };
   }
 

@@ -46,15 +46,18 @@ export class ChangedPackageTracker {
     const { cluster, state } = this.#node;
     const shared: unknown[] = [cluster, state.membership.record.document, isCutOff, state.membership.strandedNets];
     const isHeartbeat = input.kind === 'datagram-received' || input.kind === 'serial-received';
+    let hasLostPeer = false;
     for (const name in state.health.peers) {
       const { health, heardAt } = state.health.peers[name]!;
       const member = state.membership.peers[name];
       shared.push(health, member?.health, member?.incarnation);
+      hasLostPeer ||= health === 'lost';
       // Two heartbeats can arrive at the same instant.
       if (heardAt === this.#heardAt.get(name) && !(isHeartbeat && heardAt === now)) continue;
       this.#heardAt.set(name, heardAt);
       for (const dependent of this.#dependents.get(name) ?? []) this.add(dependent);
     }
+    shared.push(hasLostPeer && this.#node.isProbablyCutOff(now));
     const names = [...this.#changed];
     if (names.length > 0) this.#changed.clear();
     if (shared.every((value, i) => value === this.#shared[i])) return names;

@@ -75,11 +75,12 @@ export function confirmedRunner(node: Node, name: string): ServingNode | null {
   return null;
 }
 
-/** With these doubts, the package is meant to be served without batond. The values are the causes in the log. */
+/** With these doubts, this node cannot tell whether the package is served. The values are the causes in the log. */
 export const UNWATCHED: Partial<Record<Doubt, string>> = {
   maintenance: 'kept',
   unleased: 'kept',
   'other-software': 'address-in-use',
+  'probably-cut-off': 'cut-off',
 };
 
 /** Maps the record of a package that no node serves to a phase of the log. `former` is the node that served it last. */

@@ -14,6 +14,7 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   'no-daemon': 'batond was not running on this node, or had just started',
   'host-off': 'this node was off, or had just booted',
   'no-quorum': 'this node had no quorum; the package was either down or served by nodes that this node could not reach',
+  'cut-off': 'this node lost its peers and its ping targets together, so it was probably cut off from its network',
   'own-stall': 'batond was paused or starved of CPU time on this node',
   unheard: 'the active node sent no heartbeats, but may have kept serving clients',
   kept: 'the cluster was in maintenance mode',

@@ -38,6 +38,7 @@ const LOGGED_CAUSES = {
   network: 'net-down',
   check: 'check-failed',
   address: 'unsuitable',
+  route: 'no-way-out',
   program: 'program-failed',
   provider: 'provider-unconfirmed',
   unreachable: 'unreachable',

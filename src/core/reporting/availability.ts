@@ -94,6 +94,9 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
 
 function doubtDespite(fault: ServiceFault): Doubt | null {
   if (fault.cause === 'network' && fault.addressesUp) return 'other-network';
+  if (fault.cause === 'network' && fault.isProbable) return 'probably-cut-off';
+  if (fault.cause === 'route' || (fault.cause === 'address' && fault.isContested)) return 'some-clients';
+  if (fault.cause === 'unreachable' && fault.reachability.state === 'partial') return 'some-clients';
   // An answered connection does not prove that the service works, but it disproves that clients cannot reach it.
   return fault.cause === 'check' && fault.isAnswering ? 'clients-answered' : null;
 }
@@ -123,19 +126,32 @@ export interface ServiceFacts {
   /** Returns whether the placement stage has raised that alarm about the package. */
   hasAlarm: (what: AlarmName) => boolean;
   /** The facts that only the active node knows. It is null on other nodes. */
-  local: { isGateBlocked: boolean; cannotAnswer: boolean; programs: PackageStatus['programs'] } | null;
+  local: LocalServiceFacts | null;
+}
+
+export interface LocalServiceFacts {
+  isGateBlocked: boolean;
+  cannotAnswer: boolean;
+  /** Whether another host uses one of the virtual IPs. */
+  isContested: boolean;
+  /** Whether the node has lost its peers and its ping targets together. */
+  isProbablyCutOff: boolean;
+  /** Whether the default route of an address family that the package uses does not work. */
+  lacksDefaultRoute: boolean;
+  programs: PackageStatus['programs'];
 }
 
 export type ServiceFault = { node: string } & (
-  | { cause: 'network'; nets: readonly string[]; addressesUp?: readonly string[] }
+  | { cause: 'network'; nets: readonly string[]; addressesUp?: readonly string[]; isProbable?: true }
   | { cause: 'check'; check: string | undefined; isAnswering: boolean }
-  | { cause: 'address'; isGateBlocked: boolean }
+  | { cause: 'address'; isGateBlocked: boolean; isContested?: true }
+  | { cause: 'route' }
   | { cause: 'program'; program: string }
   | { cause: 'provider' }
   | { cause: 'unreachable'; reachability: ReachabilityStatus }
 );
 
-/** Returns why no client can use the package, or null. The probes come last, because they do not name a cause. */
+/** Returns why some or all clients cannot use the package, or null. The probes come last, because they do not name a cause. */
 export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   const { node, netsDown, addressesUp, local, reachability, hasAlarm } = facts;
   if ((netsDown.length > 0 && !addressesUp) || hasAlarm('net-down-nowhere-to-go'))
@@ -155,7 +171,11 @@ export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   if (broken) return { cause: 'program', node, program: broken.name };
   if (facts.provider === 'waiting') return { cause: 'provider', node };
   if (addressesUp) return { cause: 'network', node, nets: netsDown, addressesUp };
-  return reachability?.state === 'unreachable' ? { cause: 'unreachable', node, reachability } : null;
+  if (reachability?.state === 'unreachable') return { cause: 'unreachable', node, reachability };
+  if (local?.isContested) return { cause: 'address', node, isGateBlocked: false, isContested: true };
+  if (local?.isProbablyCutOff) return { cause: 'network', node, nets: [], isProbable: true };
+  if (local?.lacksDefaultRoute) return { cause: 'route', node };
+  return reachability?.state === 'partial' ? { cause: 'unreachable', node, reachability } : null;
 }
 
 /** A program that starts without having failed was added by a new configuration, which interrupts nothing. */

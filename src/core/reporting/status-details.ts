@@ -22,6 +22,8 @@ export type Doubt =
   | 'not-member'
   | 'quorum-elsewhere'
   | 'other-network'
+  | 'some-clients'
+  | 'probably-cut-off'
   | 'clients-answered';
 
 export type QuorumWaitCode =

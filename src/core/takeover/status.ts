@@ -2,6 +2,7 @@
  * Builds the takeover stage's part of the node status: each network's active NIC, the addresses on each NIC, and the
  * state of the gate.
  */
+import type { LocalServiceFacts } from '../reporting/availability.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../input.js';
@@ -108,7 +109,7 @@ export function localServiceFacts(
   state: TakeoverState,
   now: Ms,
   pkg: Package,
-): { isGateBlocked: boolean; cannotAnswer: boolean; programs: ProgramStatus[] | undefined } {
+): Omit<LocalServiceFacts, 'lacksDefaultRoute' | 'isProbablyCutOff'> {
   const addresses = pkg.resources.filter((it) => it.kind === 'address');
   const programState = state.programs[pkg.name];
   return {
@@ -117,6 +118,7 @@ export function localServiceFacts(
     cannotAnswer: addresses.some(
       ({ address, net }) => `unanswerable ${withZone(address.address, net)}` in state.alarms,
     ),
+    isContested: addresses.some(({ address, net }) => `conflict ${withZone(address.address, net)}` in state.alarms),
     programs: programState && programStatuses(env, pkg, programState, now),
   };
 }

@@ -85,11 +85,13 @@ export function serviceState(status: NodeStatus, pkg: PackageStatus): ServiceSta
   };
 }
 
+const PARTLY_SERVED: readonly Doubt[] = ['clients-answered', 'other-network', 'some-clients'];
+
 function verdictOf({ state, cause, isPlanned, doubt }: AvailabilityRecord): Pick<ServiceState, 'state' | 'severity'> {
   if (state !== 'down') return { state, severity: state === 'unknown' && cause !== 'maintenance' ? 'warning' : null };
   const severity = isPlanned ? null : 'critical';
   if (doubt === null) return { state, severity };
-  return { state: doubt === 'clients-answered' || doubt === 'other-network' ? 'degraded' : 'unknown', severity };
+  return { state: PARTLY_SERVED.includes(doubt) ? 'degraded' : 'unknown', severity };
 }
 
 function evidenceOfService({ node, checks, provider, reachability }: PackageStatus): string {
@@ -181,7 +183,14 @@ function faultOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Se
   const { node, netsDown = [], checks, priorities, reachability, ports, programs } = pkg;
   const hasAddresses = pkg.addresses.length > 0;
   const isGateBlocked = hasAddresses && status.gate === 'closed' && hasNodeAlarm(status, 'gate-refused');
-  const local = { isGateBlocked, cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined, programs };
+  const local = {
+    isGateBlocked,
+    cannotAnswer: hasAddresses && alarm('unsuitable') !== undefined,
+    isContested: alarm('address-conflict') !== undefined,
+    isProbablyCutOff: describeProbableCutOff(status) !== undefined,
+    lacksDefaultRoute: lacksDefaultRoute(status, pkg),
+    programs,
+  };
   return findServiceFault({
     node: node!,
     netsDown,
@@ -229,6 +238,7 @@ function reasonOf(
   { node, cause, doubt, fault }: AvailabilityRecord,
 ): string {
   const { node: self, membership } = status;
+  if (doubt === 'probably-cut-off') return describeProbableCutOff(status)!.why;
   if (fault !== null) return describeServiceFault(fault);
   if (cause === 'operator') return enabled ? 'an operator stopped it' : 'it is disabled';
   if (doubt === 'restarting') return `batond on ${node} is restarting, which normally does not interrupt the service`;
@@ -286,25 +296,17 @@ function findIsolation(status: NodeStatus): AvailabilityFacts['isolation'] {
   return voters.length === 0 && !hasNodeAlarm(status, 'state-lost') ? 'not-member' : 'quorum-elsewhere';
 }
 
-/** Finds what is wrong with a package that is up. */
-function findImpairment(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Finding {
+/** Finds what is wrong with a package that is up. Whatever affects clients belongs in `findServiceFault`. */
+function findImpairment(
+  status: NodeStatus,
+  pkg: PackageStatus,
+  alarm: AlarmLookup,
+): Finding & { severity: 'warning' | null } {
   const node = pkg.node!;
   const isHere = node === status.node;
   const { priorities, reachability } = pkg;
   // The status contains only this node's program states, so use them only if the package is on this node.
   const programs = isHere ? (pkg.programs ?? []) : [];
-  if (alarm('address-conflict')) {
-    const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
-    return { state: 'degraded', severity: 'critical', cause: 'address', reason };
-  }
-  const cutOff = isHere ? describeProbableCutOff(status) : undefined;
-  if (cutOff) return { state: 'unknown', severity: 'critical', cause: 'network', reason: cutOff.why };
-  if (isHere && lacksDefaultRoute(status, pkg)) {
-    const reason = 'only clients in the same subnet can reach it, because the default route does not work';
-    return { state: 'degraded', severity: 'critical', cause: 'route', reason };
-  }
-  if (reachability?.state === 'partial')
-    return { state: 'degraded', severity: 'critical', cause: 'unreachable', reason: reachability.text };
   if (reachability?.state === 'doubtful')
     return { state: 'unknown', severity: 'warning', cause: 'unreachable', reason: reachability.text };
   if (pkg.netsLossy !== undefined) {
@@ -342,10 +344,13 @@ export function hasNodeAlarm({ alarms }: NodeStatus, code: AlarmName): boolean {
   return alarms.some(({ what }) => what === code);
 }
 
-/** Only the default route of an address family that the package uses matters. */
+/** Only the main table's default route of an address family that the package uses matters. */
 function lacksDefaultRoute({ alarms }: NodeStatus, { addresses }: PackageStatus): boolean {
   const families = addresses.map((address) => (address.includes(':') ? 6 : 4));
-  return alarms.some(({ what, details }) => what === 'no-way-out' && families.some((it) => it === details?.['family']));
+  return alarms.some(
+    ({ what, details }) =>
+      what === 'no-way-out' && details?.['table'] === undefined && families.some((it) => it === details?.['family']),
+  );
 }
 
 /** Returns the name with the virtual IPs and programs: "web (10.0.0.100, haproxy.service)". */

@@ -11,7 +11,11 @@ export function describeServiceFault(fault: ServiceFault): string {
       return `${fault.nets.length > 0 ? `network ${fault.nets.join(', ')}` : 'its network'} is down on ${node}`;
     case 'check':
       return `its health check${fault.check === undefined ? '' : ` (${fault.check})`} fails on ${node}${fault.isAnswering ? ', although clients get answers' : ''}`;
+    case 'route':
+      return 'only clients in the same subnet can reach it, because the default route does not work';
     case 'address':
+      if (fault.isContested)
+        return 'another host also uses its virtual IP, so some clients may reach that host instead';
       return fault.isGateBlocked
         ? `the gate on ${node} blocks its virtual IPs`
         : `${node} cannot answer on its virtual IP`;
