@@ -47,7 +47,12 @@ async function serve(assignment: CompanionConfig, signal: AbortSignal): Promise<
   const sendAlarm = (message: CompanionAlarmMessage): void => void (process.connected && process.send!(message));
   await Promise.all(
     enabledCompanionServices(assignment).map((name) =>
-      runWithRestarts(name, { ...assignment, control, signal, alarm: (text) => sendAlarm({ duty: name, text }) }),
+      runWithRestarts(name, {
+        ...assignment,
+        control,
+        signal,
+        alarm: (text, details) => sendAlarm({ duty: name, text, ...details }),
+      }),
     ),
   );
 }

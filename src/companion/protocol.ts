@@ -6,7 +6,7 @@ import { COMPANION_SERVICES, type CompanionServiceName } from '../core/reporting
 import type { Cluster } from '../config/cluster.js';
 
 /** The time that the companion process has to clean up after batond disconnects. */
-export const COMPANION_SHUTDOWN_TIMEOUT_MS = 5000;
+export const COMPANION_SHUTDOWN_TIMEOUT_MS = 8000;
 
 /**
  * The configuration that batond sends to the companion process. It never changes, because batond starts a new companion
@@ -26,6 +26,7 @@ export interface CompanionConfig {
 export interface CompanionAlarmMessage {
   duty: CompanionServiceName;
   text: string | null;
+  isPaused?: true;
 }
 
 /** Returns the companion services that this node must run. If there are none, no companion process is started. */

@@ -5,8 +5,11 @@ import type { CompanionConfig } from './protocol.js';
 export interface CompanionContext extends CompanionConfig {
   /** The connection to this node's batond, which all companion services share. */
   control: Control;
-  /** Raises the alarm of this companion service, or changes its text. Passing null clears the alarm. */
-  alarm: (text: string | null) => void;
+  /**
+   * Raises the alarm of this companion service, or changes its text. Passing null clears the alarm. `isPaused`
+   * means that the service cannot work on this node at present, although nothing is wrong.
+   */
+  alarm: (text: string | null, details?: { isPaused: true }) => void;
   /** A signal that is aborted when batond stops, dies or loads a new configuration. */
   signal: AbortSignal;
 }

@@ -15,6 +15,7 @@ import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { COMPANION_SHUTDOWN_TIMEOUT_MS } from '../companion/protocol.js';
 import { returnFreedMemory } from '../host/freed-memory.js';
 import { raiseProcessPriority } from '../../drivers/linux/runtime/priority.js';
 import { keepCodeInMemory } from '../../drivers/linux/runtime/resident-code.js';
@@ -110,12 +111,7 @@ async function prepareStartup(options: DaemonOptions): Promise<PreflightResult> 
 class Daemon {
   readonly #options: DaemonOptions;
   readonly #node: string;
-  readonly #alarms = new DaemonAlarms((entry) => {
-    this.#journal.add(entry);
-    const isFailing = entry.event === 'alarm-raised';
-    if (entry.cause === 'notify')
-      this.#engine.send({ ask: 'delivery', input: { kind: 'delivery-changed', isFailing } });
-  });
+  readonly #alarms = new DaemonAlarms((entry) => this.#journal.add(entry));
   readonly #journal: Journal;
   readonly #runners: MainThreadActionRunner;
   readonly #hooks: HookRunner;
@@ -242,7 +238,8 @@ class Daemon {
     this.#log.info({ code }, 'batond ends');
     endWatch();
     endForecasts?.();
-    await this.#services.close();
+    if (this.#isStopping) this.#stopTimeout.extend(COMPANION_SHUTDOWN_TIMEOUT_MS + STOP_SLACK_MS);
+    await this.#services.close(this.#isStopping);
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await hooksEnded;

@@ -30,12 +30,16 @@ const EXIT_TIMEOUT_MS = 300;
 
 export class CompanionSupervisor {
   readonly #alarms: DaemonAlarms;
+  readonly #onDelivery: (isFailing: boolean) => void;
+  #isDeliveryFailing = false;
   #assignment: CompanionConfig | null = null;
   #child: ChildProcess | null = null;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(alarms: DaemonAlarms) {
+  /** `onDelivery` learns whether this node's notifications fail to arrive, which need not raise an alarm. */
+  constructor(alarms: DaemonAlarms, onDelivery: (isFailing: boolean) => void) {
     this.#alarms = alarms;
+    this.#onDelivery = onDelivery;
   }
 
   /**
@@ -46,19 +50,29 @@ export class CompanionSupervisor {
     if (assignment.cluster.digest === this.#assignment?.cluster.digest) return;
     const services = enabledCompanionServices(assignment);
     this.#assignment = services.length > 0 ? assignment : null;
-    for (const service of COMPANION_SERVICES) if (!services.includes(service)) this.#alarms.clear(service);
+    for (const service of COMPANION_SERVICES)
+      if (!services.includes(service)) this.#report({ duty: service, text: null });
     if (services.length === 0) this.#alarms.clear('companion');
     if (this.#child === null) this.#start();
     else this.#terminate(this.#child, COMPANION_SHUTDOWN_TIMEOUT_MS);
   }
 
-  async close(): Promise<void> {
+  /** After a final stop, the companion may still have to report an outage, and no new daemon is waiting. */
+  async close(isFinal: boolean): Promise<void> {
     this.#assignment = null;
     clearTimeout(this.#timer);
     const child = this.#child;
     if (child === null) return;
-    this.#terminate(child, EXIT_TIMEOUT_MS);
+    this.#terminate(child, isFinal ? COMPANION_SHUTDOWN_TIMEOUT_MS : EXIT_TIMEOUT_MS);
     await new Promise((resolve) => child.once('exit', resolve).once('error', resolve));
+  }
+
+  #report({ duty: service, text, isPaused }: CompanionAlarmMessage): void {
+    this.#alarms.reporter(service, {})(text);
+    const isFailing = text !== null || isPaused === true;
+    if (service !== 'notify' || isFailing === this.#isDeliveryFailing) return;
+    this.#isDeliveryFailing = isFailing;
+    this.#onDelivery(isFailing);
   }
 
   #terminate(child: ChildProcess, withinMs: number): void {
@@ -85,7 +99,7 @@ export class CompanionSupervisor {
     child.on('exit', (code, signal) => ended(signal ? `was killed by ${signal}` : `exited with code ${code}`));
     child.on('error', (error) => child.pid === undefined && ended(`cannot be started: ${error.message}`));
     if (child.pid === undefined) return;
-    child.on('message', ({ duty: service, text }: CompanionAlarmMessage) => this.#alarms.reporter(service, {})(text));
+    child.on('message', (message: CompanionAlarmMessage) => this.#report(message));
     child.send(assignment);
     this.#timer = setTimeout(() => this.#alarms.clear('companion'), HEALTHY_AFTER_MS);
   }

@@ -42,7 +42,9 @@ export class MainThreadServices {
 
   constructor(context: MainThreadContext) {
     this.#context = context;
-    this.#companion = new CompanionSupervisor(context.alarms);
+    this.#companion = new CompanionSupervisor(context.alarms, (isFailing) =>
+      context.engine.send({ ask: 'delivery', input: { kind: 'delivery-changed', isFailing } }),
+    );
   }
 
   /**
@@ -87,10 +89,10 @@ export class MainThreadServices {
     this.#context.engine.send({ ask: 'take-answer', input: { kind: 'arbiter-answered', id: action.id, answer } });
   }
 
-  async close(): Promise<void> {
+  async close(isFinal: boolean): Promise<void> {
     this.#stopPrerequisiteWatch();
     this.#roleGroups?.close();
-    await this.#companion.close();
+    await this.#companion.close(isFinal);
   }
 
   /**

@@ -23,7 +23,7 @@ import type { Advice } from '../../render/diagnosis/finding.js';
 import { trunkThatSilenced } from '../../render/diagnosis/path-findings.js';
 import { toleratedFindings } from '../../render/diagnosis/tolerated-findings.js';
 import type { NotificationContent } from './message.js';
-import { impactText, outageSubject } from './wording.js';
+import { gateOutageSubjects, impactText, outageSubject } from './wording.js';
 
 /** A problem that gets one message when it begins and another when it ends. */
 export interface Condition extends NotificationContent {
@@ -57,7 +57,7 @@ type Naming = Pick<Condition, 'event' | 'key' | 'eventKey'> & Partial<Condition>
 
 /** How long a package may take to start after a failure before that counts as an outage. */
 export const FAILOVER_TAKES_MS = 15_000;
-/** Work on a node that is out of service stops its services and interfaces. */
+/** Work on a node that is out of service, or has stopped in order, stops its services and interfaces. */
 const WORK_TAKES_MS = 3_600_000;
 
 export function currentConditions(status: NodeStatus): Condition[] {
@@ -141,9 +141,13 @@ function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlar
     case 'banned':
       return { key: `ban ${name} on ${node}`, event: 'program-failed' };
     case 'no-standby': {
-      const { blockers } = status.packages.find((it) => it.name === name)!.ready!;
-      const isRedundant = fact.isOrdered || blockers.every((it) => isKnownToOperators(status, it));
-      return { key: fact.key, eventKey: fact.key, event: 'adoptive-not-ready', isRedundant };
+      const { ready, enabled } = status.packages.find((it) => it.name === name)!;
+      const { blockers } = ready!;
+      const naming = { key: fact.key, eventKey: fact.key, event: 'adoptive-not-ready' } as const;
+      const isKnown = fact.isOrdered || blockers.every((it) => isKnownToOperators(status, it));
+      // A node that is down for work is only reported as info, which is no longer enough once the work should be over.
+      const awaitsWork = isKnown && enabled && blockers.some((it) => 'node' in it && isDownForWork(status, it.node));
+      return awaitsWork ? { ...naming, delayMs: WORK_TAKES_MS } : { ...naming, isRedundant: isKnown };
     }
     default:
       return isAlarm && Object.hasOwn(NOTIFY_EVENTS, fact.kind) ? nameAlarm(status, fact) : null;
@@ -157,7 +161,9 @@ function isKnownToOperators(status: NodeStatus, blocker: Reason): boolean {
   return !isNodeOnline(status, node) || !cannotNotify(status, node);
 }
 
-function nameAlarm({ node, nics, nets }: NodeStatus, { kind, about, scope, text }: Fact): Naming | null {
+function nameAlarm(status: NodeStatus, fact: Fact): Naming | null {
+  const { node, nics, nets } = status;
+  const { kind, about, scope, text } = fact;
   const event = kind as NotifyEvent;
   const { isOneProblem, isSingleOnly } = traitsOf(kind);
   const subject = isOneProblem ? '' : (about.address ?? about.package ?? about.nic ?? about.net ?? about.peer ?? '');
@@ -174,6 +180,7 @@ function nameAlarm({ node, nics, nets }: NodeStatus, { kind, about, scope, text 
     node: isShared ? undefined : node,
     text: scope === 'cluster' ? text : `${node} reports: ${text}`,
     ...(event === 'program-failed' && { cause: `ban ${about.package} on ${node}` }),
+    ...gateOutageSubjects(status, fact),
   };
 }
 
@@ -196,12 +203,19 @@ function nameOutage(status: NodeStatus, service: ServiceState): Naming {
   };
 }
 
+function isDownForWork({ halted, peers }: NodeStatus, name: string | undefined): boolean {
+  return halted.includes(name ?? '') || peers.some(({ node, health }) => node === name && health === 'left');
+}
+
 /** Returns the delay for a problem that is expected while a node is out of service, to be patched and rebooted. */
-function graceForWork({ node: self, halted, peers, membership }: NodeStatus, condition: Condition): Ms | undefined {
-  const { event, node = '', severity } = condition;
+function graceForWork(status: NodeStatus, condition: Condition): Ms | undefined {
+  const { node: self, halted, peers, membership } = status;
+  const { event, node, severity } = condition;
   const isBooting = membership?.quorum === false && peers.some(({ health }) => health === 'unheard');
   if (isBooting && halted.includes(self)) return traitsOf('node-unheard').delayMs;
-  return severity === 'warning' && event !== 'program-failed' && halted.includes(node) ? WORK_TAKES_MS : undefined;
+  return severity === 'warning' && event !== 'program-failed' && isDownForWork(status, node)
+    ? WORK_TAKES_MS
+    : undefined;
 }
 
 function packageOf({ packages }: NodeStatus, { name }: ServiceState): PackageStatus {

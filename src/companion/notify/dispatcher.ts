@@ -6,8 +6,12 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pluralize } from '../../render/text/words.js';
 import type { CompanionEvent } from '../../client/document.js';
+import type { Package } from '../../config/cluster.js';
+import { isDeepEqual } from '../../core/base/equality.js';
 import type { Ms } from '../../core/input.js';
 import { tracksAlerts } from '../../config/model/notification.js';
+import { COMPANION_SHUTDOWN_TIMEOUT_MS } from '../protocol.js';
+import type { CompanionContext } from '../service.js';
 import { ALERT_REFRESH_MS } from './format/alerts.js';
 import { createDigestMessage, type NotificationMessage } from './message.js';
 import {
@@ -16,15 +20,19 @@ import {
   nextAlertToSend,
   nextMessageToSend,
   enqueueMessage,
+  queuedMessages,
   type Outbox,
 } from './outbox.js';
+import { findPackageWithRoute } from './package-route.js';
 import { attemptTimeoutMs, deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
 import { deferMail, dueDeferredMail, elapsedWallMs, isSuspended, suspendDelivery } from './retry.js';
 import type { NotifyStateStore } from './store.js';
 
 export interface DispatcherContext {
   store: NotifyStateStore;
-  alarm: (text: string | null) => void;
+  alarm: CompanionContext['alarm'];
+  /** Returns the packages that this node could run, and that are on another node. */
+  standbyOf?: () => readonly Package[];
   note: (note: CompanionEvent) => void;
 }
 
@@ -41,8 +49,10 @@ const UNCONFIRMED_COPIES_MAX = 3;
  * reports it.
  */
 const STORES_WITHIN_MS = 1000;
-/** At shutdown, a delivery in progress gets this long to finish. batond waits 300 ms for its companion process. */
+/** At shutdown, a delivery in progress gets this long to finish. A restart waits 300 ms for the companion process. */
 const LAST_TRY_MS = 200;
+/** After a final stop, no daemon is left to send a critical message, and none is waiting to start. */
+const FINAL_TRY_MS = COMPANION_SHUTDOWN_TIMEOUT_MS - 500;
 
 export class NotificationDispatcher {
   readonly #receivers: readonly Receiver[];
@@ -53,7 +63,7 @@ export class NotificationDispatcher {
   readonly #closed = new AbortController();
   /** For each Alertmanager, the time at which its alerts were last repeated, and the number of consecutive failures. */
   readonly #refreshes = new Map<string, { at: number; failures: number }>();
-  #alarm: string | null | undefined;
+  #alarm: Parameters<CompanionContext['alarm']> | undefined;
 
   /** Messages that were queued for a receiver that is no longer configured are dropped. */
   constructor(receivers: readonly Receiver[], context: DispatcherContext, retryDelaysMs = RETRY_DELAYS_MS) {
@@ -95,7 +105,14 @@ export class NotificationDispatcher {
   }
 
   async close(): Promise<void> {
-    await Promise.race([Promise.all(this.#deliveries.values()), sleep(LAST_TRY_MS)]);
+    const { grouping, outboxes } = this.#context.store.state;
+    const lastTries = [...this.#deliveries].map(([name, delivery]) => {
+      const outbox = outboxes[name]!;
+      const isUrgent =
+        outbox.trouble === null && queuedMessages(outbox).some(({ severity }) => severity === 'critical');
+      return Promise.race([delivery, sleep(grouping?.wasStopped && isUrgent ? FINAL_TRY_MS : LAST_TRY_MS)]);
+    });
+    await Promise.all(lastTries);
     this.#closed.abort();
     await this.#context.store.save();
   }
@@ -112,12 +129,19 @@ export class NotificationDispatcher {
     let slowAt = 0;
     const next = tracksAlerts(receiver) ? nextAlertToSend : nextMessageToSend;
     for (let message; (message = next(outbox, receiver, Date.now())) !== null;) {
+      const untried = (message.messages ?? [message])
+        .flatMap(({ id }) => outbox.notes?.[id] ?? [])
+        .filter((it) => !it.wasTried);
+      for (const note of untried) note.wasTried = true;
       await this.#store();
       if (signal.aborted) return;
       const [startedAt, withinMs] = [performance.now(), attemptTimeoutMs(receiver, timeouts)];
       if (failures === 0) slowAt = startedAt + SLOW_DELIVERY_MS;
       const failure = await this.#attempt(receiver, message, withinMs, Math.max(0, slowAt - startedAt));
       if (signal.aborted) return;
+      const isUnsent = failure?.isUnsent ?? (receiver.kind === 'mail' && failure && !failure.isUnconfirmed);
+      if (isUnsent) for (const note of untried) note.wasTried = false;
+      await this.#noteMissingRoute(outbox, failure);
       if (failure?.isDenied) return this.#suspend(receiver, failure);
       if (failure?.isUnconfirmed) copies++;
       if (failure === null || failure.isFinal || failure.deferred || copies >= UNCONFIRMED_COPIES_MAX) {
@@ -148,10 +172,17 @@ export class NotificationDispatcher {
     this.#refreshes.set(receiver.name, refresh);
     const failure = await deliverMessage(receiver, createDigestMessage(alerts, 0), signal);
     if (signal.aborted) return;
+    await this.#noteMissingRoute(outbox, failure);
     if (failure?.isDenied) return this.#suspend(receiver, failure);
     if (failure === null) outbox.trouble = null;
     else if ((refresh.failures = failures + 1) >= ALARM_AFTER) outbox.trouble = failure.text;
     await this.#store();
+  }
+
+  async #noteMissingRoute(outbox: Outbox, failure: DeliveryFailure | null): Promise<void> {
+    outbox.awaitedPackage = failure
+      ? await findPackageWithRoute(this.#context.standbyOf?.() ?? [], failure)
+      : undefined;
   }
 
   #attempt(
@@ -212,14 +243,16 @@ export class NotificationDispatcher {
   async #store(): Promise<void> {
     const { store, alarm } = this.#context;
     await Promise.race([store.save(), sleep(STORES_WITHIN_MS, undefined, { ref: false })]);
-    const problems = this.#receivers.flatMap((receiver) => {
-      const { trouble: error, sending, waiting } = this.#outboxOf(receiver);
+    const failing = this.#receivers.filter((receiver) => this.#outboxOf(receiver).trouble !== null);
+    const problems = failing.flatMap((receiver) => {
+      const { trouble: error, sending, waiting, awaitedPackage } = this.#outboxOf(receiver);
       const held =
         sending === null ? '' : ` (${pluralize(waiting.length + 1, 'message is queued', 'messages are queued')})`;
-      return error === null ? [] : `notifications to ${receiver.name} are failing: ${error}${held}`;
+      return awaitedPackage === undefined ? `notifications to ${receiver.name} are failing: ${error}${held}` : [];
     });
     const text = [...problems, ...(store.writeError === null ? [] : [store.writeError])].join('; ') || null;
-    if (text !== this.#alarm) alarm(text);
-    this.#alarm = text;
+    const report: Parameters<typeof alarm> = text === null && failing.length > 0 ? [null, { isPaused: true }] : [text];
+    if (!isDeepEqual(report, this.#alarm)) alarm(...report);
+    this.#alarm = report;
   }
 }

@@ -2,7 +2,7 @@
 import type { NodeStatus } from '../../core/status.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
 import { traitsOf } from '../../render/diagnosis/fact.js';
-import { pluralize } from '../../render/text/words.js';
+import { formatTimeSpan, pluralize } from '../../render/text/words.js';
 import type { IncidentMember } from './incident.js';
 import { endWithPeriod, fittingSubject, type NotificationContent } from './message.js';
 import { impactText, namesOf, outageSubject, recoveryText, servedText } from './wording.js';
@@ -73,7 +73,9 @@ export function recoveredWording(
     lasting.toSorted((a, b) => (b.goneAt ?? 0) - (a.goneAt ?? 0))[0] ??
     news[0]!;
   const ended = [first, ...outages, ...withoutConsequences(members).filter(({ goneAt }) => goneAt !== null)];
+  const isCausedByGate = outages.length > 0 && members.some(({ event }) => event === 'gate-refused');
   const subjects = [
+    isCausedByGate && `The outage that baton's gate caused has ended after ${formatTimeSpan(first.totalMs)}`,
     outages.length > 1 && `The outage of ${namesOf(outages)} has ended`,
     first.past === undefined ? `No recurrence: ${first.subject ?? first.event}` : endedText(status, first),
     outages.length > 0 ? `The outage of ${first.package} has ended` : first.over,

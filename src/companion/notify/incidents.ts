@@ -17,6 +17,7 @@ import {
   type NotificationContent,
   type NotificationMessage,
 } from './message.js';
+import type { MessageSubject } from './outbox.js';
 import { elapsedWallMs } from './retry.js';
 import type { Problem, ProblemTracker } from './tracker.js';
 
@@ -56,6 +57,11 @@ function lacksQuorum({ members, report }: Incident): boolean {
   return report?.severity === 'critical' && Object.values(members).some((it) => it.event === 'no-quorum' && isOpen(it));
 }
 
+function lastMessageId({ report }: Incident): string {
+  const { id, updates } = report!;
+  return updates === 0 ? id : hashId(id, 'raised', updates);
+}
+
 /** Returns the peers that are offline, or have been during the incident. */
 function absentPeers(status: NodeStatus, members: readonly IncidentMember[]): string[] {
   const absences = members.filter(({ event }) => event === 'node-stopped' || event === 'node-lost');
@@ -88,22 +94,29 @@ export function restoreIncident({ members, report }: Incident): Condition[] {
     }));
 }
 
+/** The receiver's queue. `withdraw` takes back a message whose delivery is failing, if it can. */
+interface IncidentQueue {
+  describe: (id: string, subject: MessageSubject) => void;
+  mayHaveArrived: (id: string) => boolean;
+  withdraw: (id: string) => boolean;
+}
+
 export class Incidents {
   readonly #open: Incident[];
   readonly #origin: MessageOrigin;
   readonly #tracker: ProblemTracker;
-  readonly #withdraw: (id: string) => boolean;
+  readonly #queue: IncidentQueue;
   /** The problems that the status shows and the receiver wants, by key. */
   #shown = new Map<string | undefined, Problem>();
   /** When an incident of the whole cluster last changed, even if it has been closed since. */
   #sharedChangedAt = -Infinity;
 
-  /** `open` is modified in place. `withdraw` takes back a message whose delivery is failing, if it can. */
-  constructor(open: Incident[], origin: MessageOrigin, tracker: ProblemTracker, withdraw: (id: string) => boolean) {
+  /** `open` is modified in place. */
+  constructor(open: Incident[], origin: MessageOrigin, tracker: ProblemTracker, queue: IncidentQueue) {
     this.#open = open;
     this.#origin = origin;
     this.#tracker = tracker;
-    this.#withdraw = withdraw;
+    this.#queue = queue;
   }
 
   /** Whether a decision may be due within the next seconds. */
@@ -267,11 +280,12 @@ export class Incidents {
       if (membersOf(incident).some(hasBeenCritical)) incident.report ??= this.#newReport(incident, coordinator);
       return;
     }
-    if (lacksQuorum(incident)) this.#withdrawLast(incident);
+    // A message that may have arrived needs its recovery.
+    if (lacksQuorum(incident) && !this.#queue.mayHaveArrived(lastMessageId(incident))) this.#withdrawLast(incident);
     for (const { key, isReported } of membersOf(incident)) if (!isReported) delete incident.members[key];
   }
 
-  /** Takes back a message that is outdated before it could be delivered, or that another node must send. */
+  /** Takes back a message that another node must send. */
   #takeBack(incident: Incident): void {
     const { report, isShared } = incident;
     if (report === undefined || report.at === null) return;
@@ -279,13 +293,11 @@ export class Incidents {
     const problems = told.flatMap(({ key }) => this.#shown.get(key) ?? []);
     const mayBeLost = isShared && problems.length > 0 && this.#tracker.mayBeLost(report, problems);
     if (mayBeLost && report.teller !== this.#origin.sender) this.#markUnsent(incident);
-    else if (mayBeLost || problems.length === 0 || (isShared && this.#tracker.isReconnecting))
-      this.#withdrawLast(incident);
+    else if (mayBeLost || (isShared && this.#tracker.isReconnecting)) this.#withdrawLast(incident);
   }
 
   #withdrawLast(incident: Incident): void {
-    const { id, updates } = incident.report!;
-    if (this.#withdraw(updates === 0 ? id : hashId(id, 'raised', updates))) this.#markUnsent(incident);
+    if (this.#queue.withdraw(lastMessageId(incident))) this.#markUnsent(incident);
   }
 
   #markUnsent(incident: Incident): void {
@@ -386,8 +398,17 @@ export class Incidents {
     Object.assign(report, { severity, teller, at: wall, isUnsent: false });
     for (const member of members) member.isReported = true;
     if (teller !== status.node) return [];
+    this.#describe(rest.id, incident, members.filter(severity === 'critical' ? isCritical : isOpen), severity);
     const content = { ...namesOf(incident, lead), ...raisedWording(status, members, recovered), severity };
     return [createMessage(this.#origin, content, { ...rest, state: 'raised' })];
+  }
+
+  #describe(id: string, { isShared }: Incident, members: readonly IncidentMember[], severity: Severity): void {
+    this.#queue.describe(id, {
+      keys: members.map(({ key }) => key),
+      isCriticalOnly: severity === 'critical',
+      isShared,
+    });
   }
 
   /** If the first message was never delivered, the recovery is the summary of the incident. */
@@ -396,6 +417,7 @@ export class Incidents {
     const id = hashId(report.id, 'over', ++report.updates);
     Object.assign(report, { isUnsent: false, at: null });
     if (!this.#tracker.isResponsibleFor(report)) return [];
+    this.#describe(id, incident, news, severity);
     const content = {
       ...namesOf(incident),
       ...recoveredWording(this.#tracker.status, membersOf(incident), news),

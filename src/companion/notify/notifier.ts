@@ -8,6 +8,7 @@ import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-event
 import type { Ms } from '../../core/input.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { NodeStatus } from '../../core/status.js';
+import { reviewBacklog } from './backlog.js';
 import { currentConditions } from './conditions.js';
 import {
   GROUPING_DELAY_MAX_MS,
@@ -18,7 +19,7 @@ import {
 } from './incidents.js';
 import type { Incident, Occurrence } from './incident.js';
 import { createMessage, type MessageOrigin, type NotificationContent, type NotificationMessage } from './message.js';
-import { isSubscribedTo, withdrawMessage, type Outbox } from './outbox.js';
+import { isSubscribedTo, withdrawMessage, type MessageSubject, type Outbox } from './outbox.js';
 import type { Receiver } from './receiver.js';
 import { elapsedWallMs } from './retry.js';
 import { restoreSingleEvents, SingleEvents, type SingleEvent, type SingleEventState } from './single-events.js';
@@ -95,6 +96,8 @@ export class Notifier {
   readonly #outboxes: Record<string, Outbox>;
   readonly #tracker: ProblemTracker;
   readonly #groups = new Map<Receiver, Incidents>();
+  /** The subjects of the messages of the current update, by ID. */
+  readonly #subjects = new Map<string, MessageSubject>();
   /** The nodes that are out of service, and when an operator last changed them. */
   #halted: { nodes: string; changedAt: number } | undefined;
 
@@ -116,8 +119,12 @@ export class Notifier {
     this.#tracker = new ProblemTracker(reported, nodeTimeoutMs, grouping.boot !== boot || grouping.wasStopped === true);
     this.#singles = new SingleEvents(state.book, origin, this.#tracker);
     for (const to of grouped) {
-      const withdraw = (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id);
-      this.#groups.set(to, new Incidents(grouping.incidents[to.name]!, origin, this.#tracker, withdraw));
+      const queue = {
+        describe: (id: string, subject: MessageSubject): void => void this.#subjects.set(id, subject),
+        mayHaveArrived: (id: string): boolean => this.#outboxes[to.name]!.notes?.[id]?.wasTried === true,
+        withdraw: (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id),
+      };
+      this.#groups.set(to, new Incidents(grouping.incidents[to.name]!, origin, this.#tracker, queue));
     }
   }
 
@@ -165,7 +172,18 @@ export class Notifier {
       const singles = unexplained.filter(isFinal).map((it) => this.#withOutage(it, status));
       deliveries[to.name]!.push(...incidents.update(problems, [...failovers, ...faults], isWanted), ...singles);
     }
+    for (const { message, about } of events) this.#subjects.set(message.id, about);
+    this.#reviewBacklogs(deliveries);
     return deliveries;
+  }
+
+  #reviewBacklogs(fresh: MessagesByReceiver): void {
+    for (const [name, outbox] of Object.entries(this.#outboxes)) {
+      const isOpen = (id: string): boolean =>
+        this.#singles.isOpen(id) || this.#grouping.incidents[name]?.some(({ report }) => report?.id === id) === true;
+      reviewBacklog(outbox, fresh[name] ?? [], { tracker: this.#tracker, subjects: this.#subjects, isOpen });
+    }
+    this.#subjects.clear();
   }
 
   /** A node that has to elect itself after a power cut has found no cluster, so no node was left to report the outage. */

@@ -22,6 +22,32 @@ export interface Outbox {
   suspended?: { at: number; delayMs: number; settings: string };
   /** The mails that only some recipients have got. They are kept apart, so that one full mailbox delays nobody else. */
   deferred?: DeferredMail[];
+  /** The notes on the queued messages, by ID. A message that has none, such as one from version 0.6.0, is always sent. */
+  notes?: Record<string, MessageNote>;
+  /** The package on another node that supplies the only route to the receiver, as of the last attempt. */
+  awaitedPackage?: string | undefined;
+}
+
+/** The problems that a message raises or resolves. */
+export interface MessageSubject {
+  keys: string[];
+  /** Whether the message is only about their critical phase. */
+  isCriticalOnly: boolean;
+  /** Whether another node may send the same message. */
+  isShared: boolean;
+}
+
+export interface MessageNote extends MessageSubject {
+  queuedAt: number;
+  /** Whether deliveries to the receiver failed while the message waited, and whether this node was cut off then. */
+  wasStuck?: true;
+  wasCutOff?: true;
+  /** Whether another node could notify meanwhile. */
+  isCovered?: boolean;
+  /** Whether an attempt may have reached the receiver. */
+  wasTried?: boolean;
+  /** A message is `held` while it would mislead, and `withdrawn` once it is certain to. */
+  verdict?: 'held' | 'withdrawn' | undefined;
 }
 
 export interface DeferredMail {
@@ -85,6 +111,25 @@ export function enqueueMessage(outbox: Outbox, message: NotificationMessage): vo
   outbox.dropped++;
 }
 
+/** Returns the queued messages, with the oldest first. A digest is replaced by its messages. */
+export function queuedMessages({ sending, waiting }: Outbox): NotificationMessage[] {
+  return [...(sending?.messages ?? (sending ? [sending] : [])), ...waiting];
+}
+
+const isSendable = ({ notes }: Outbox, { id }: NotificationMessage): boolean => notes?.[id]?.verdict === undefined;
+
+/** Carries out the verdicts on the queued messages. No attempt may be in progress. */
+function applyVerdicts(outbox: Outbox): void {
+  const { sending, notes } = outbox;
+  const isTakenBack = sending !== null && !(sending.messages ?? [sending]).every((it) => isSendable(outbox, it));
+  const waiting = isTakenBack ? queuedMessages(outbox) : outbox.waiting;
+  outbox.waiting = waiting.filter(({ id }) => notes?.[id]?.verdict !== 'withdrawn');
+  if (!isTakenBack) return;
+  outbox.sending = null;
+  // Without a message to send, nothing would show that the receiver is back.
+  if (!outbox.waiting.some((it) => isSendable(outbox, it))) outbox.trouble = null;
+}
+
 /** Removes a message that is held up by a delivery in progress. Returns whether it has done so. */
 export function withdrawMessage(outbox: Outbox, id: string): boolean {
   if (outbox.sending === null) return false;
@@ -102,7 +147,8 @@ export function withdrawMessage(outbox: Outbox, id: string): boolean {
  * recovery would resolve the next occurrence of its problem.
  */
 export function nextAlertToSend(outbox: Outbox): NotificationMessage | null {
-  const [oldest] = outbox.waiting;
+  applyVerdicts(outbox);
+  const oldest = outbox.waiting.find((it) => isSendable(outbox, it));
   if (outbox.sending === null && oldest !== undefined && outbox.dropped > 0) {
     const { cluster, sender, id, time } = oldest;
     const text = `${sender} dropped ${pluralize(outbox.dropped, 'message')} because its queue was full, so alerts may be missing or remain open.`;
@@ -113,7 +159,11 @@ export function nextAlertToSend(outbox: Outbox): NotificationMessage | null {
     );
     outbox.dropped = 0;
   }
-  return (outbox.sending ??= outbox.waiting.shift() ?? null);
+  if (outbox.sending === null && oldest !== undefined) {
+    outbox.sending = oldest;
+    outbox.waiting = outbox.waiting.filter((it) => it !== oldest);
+  }
+  return outbox.sending;
 }
 
 /**
@@ -125,12 +175,15 @@ export function nextMessageToSend(
   { limit = DEFAULT_NOTIFY_RATE_LIMIT, digestMs }: NotifyFilter,
   now: number,
 ): NotificationMessage | null {
+  applyVerdicts(outbox);
   // A time in the future was recorded before the clock was set back, and must not delay anything.
   const isWithin = (at: number, ms: number): boolean => at <= now && now - at < ms;
   for (const lane of LANES) {
     if (outbox.sending !== null) break;
     const sentAt = (outbox.sentAt[lane] = (outbox.sentAt[lane] ?? []).filter((at) => isWithin(at, limit.perMs)));
-    const due = outbox.waiting.filter((it) => rateLimitLane(it, digestMs !== undefined) === lane);
+    const due = outbox.waiting.filter(
+      (it) => isSendable(outbox, it) && rateLimitLane(it, digestMs !== undefined) === lane,
+    );
     const [oldest] = due;
     const room = limit.messages - sentAt.length;
     const gathers = lane === 'other' && digestMs !== undefined;

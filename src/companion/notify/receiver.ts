@@ -32,8 +32,16 @@ export interface DeliveryFailure {
   isUnconfirmed?: true;
   /** It is set if some recipients of a mail got it, and lists those of the others that may accept it later. */
   deferred?: string[];
+  /** Whether no connection came about, so that the message has certainly not arrived. */
+  isUnsent?: true;
+  /** The receiver's addresses if the kernel has a route to none of them, or `resolver` if no name server answered. */
+  unreachable?: string[] | 'resolver';
 }
 
+type SystemError = NodeJS.ErrnoException & { address?: string };
+
+/** A host without an IPv6 address gets the second error. */
+const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL'];
 const ANSWERS_WITHIN_MS: Ms = 15_000;
 /** Each stage of SMTP has its own timeout. This limit only ends a session whose server trickles out a reply. */
 const MAIL_SESSION_MAX_MS: Ms = 1_800_000;
@@ -91,7 +99,9 @@ export async function deliverMessage(
   } catch (error) {
     // A host with several addresses fails with an AggregateError that has one error per address and no message of its
     // own.
-    const { message: text } = (error instanceof AggregateError ? error.errors[0] : error) as Error;
+    const errors = (error instanceof AggregateError ? error.errors : [error]) as SystemError[];
+    const { message: text, code } = errors[0]!;
+    const isUnroutable = errors.every((it) => NO_ROUTE.includes(it.code ?? '') && it.address !== undefined);
     const redacted = receiverSecrets(to).reduce((rest, secret) => rest.replaceAll(secret, REDACTED_PLACEHOLDER), text);
     return {
       text: truncateText(escapeControlCharacters(redacted.trim()), 300),
@@ -99,6 +109,9 @@ export async function deliverMessage(
       ...(error instanceof AccessDeniedError && { isDenied: true }),
       ...(error instanceof UnconfirmedDeliveryError && { isUnconfirmed: true }),
       ...(error instanceof PartialDeliveryError && { deferred: error.deferred }),
+      ...(errors.every(({ syscall }) => syscall === 'connect' || syscall === 'getaddrinfo') && { isUnsent: true }),
+      ...(isUnroutable && { unreachable: errors.map(({ address }) => address!) }),
+      ...(code === 'EAI_AGAIN' && { unreachable: 'resolver' }),
     };
   } finally {
     clearTimeout(timer);

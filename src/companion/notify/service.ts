@@ -5,6 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { Control } from '../../client/control.js';
 import type { CompanionEvent } from '../../client/document.js';
+import type { Package } from '../../config/cluster.js';
+import type { NodeStatus } from '../../core/status.js';
 import type { CompanionContext, CompanionService } from '../service.js';
 import { consoleUrls } from '../console/address.js';
 import { EventFeed } from './event-feed.js';
@@ -12,6 +14,8 @@ import { Notifier } from './notifier.js';
 import { NotificationDispatcher } from './dispatcher.js';
 import { namedReceivers } from './receiver.js';
 import { isRecentEnoughToNotify, NotifyStateStore } from './store.js';
+
+type LatestStatus = Pick<NodeStatus, 'packages'>;
 
 const BUSY_POLL_MS = 250;
 /** A problem can begin with a fault on another node, for which this node logs no event. */
@@ -30,13 +34,17 @@ export const runCompanionService: CompanionService = async (context) => {
       cause: 'begun-anew',
       evidence: { text: `${damage}, so any notifications that were queued in it are lost` },
     });
+  const latest: LatestStatus = { packages: [] };
+  const isStandbyOf = ({ name, nodes }: Package): boolean =>
+    nodes.includes(context.node) && latest.packages.some((it) => it.name === name && it.node !== context.node);
   const dispatcher = new NotificationDispatcher(namedReceivers(context.cluster.notify), {
     store,
     note,
     alarm: context.alarm,
+    standbyOf: () => context.cluster.packages.filter(isStandbyOf),
   });
   try {
-    await watch({ ...context, control }, store, dispatcher);
+    await watch({ ...context, control }, store, dispatcher, latest);
   } finally {
     await dispatcher.close();
     control.close();
@@ -47,6 +55,7 @@ async function watch(
   { cluster, node, control, signal }: CompanionContext,
   { state }: NotifyStateStore,
   dispatcher: NotificationDispatcher,
+  latest: LatestStatus,
 ): Promise<void> {
   const notifier = new Notifier(state, {
     origin: { cluster: cluster.name, sender: node, ...consoleLink({ cluster, node }) },
@@ -63,6 +72,7 @@ async function watch(
     // be reported.
     const fresh = await feed.unlessEnded(control.status().catch(() => null));
     status = fresh?.status ?? status;
+    latest.packages = status.packages;
     if (lines.length > 0) state.cursor = lines.at(-1)!;
     state.cursor ??= { time: new Date().toISOString() };
     dispatcher.dispatch(notifier.update(lines, status, Date.now(), fresh !== null), () => notifier.firingAlerts());

@@ -16,6 +16,7 @@ import {
   type NotificationContent,
   type NotificationMessage,
 } from './message.js';
+import type { MessageSubject } from './outbox.js';
 import { PROBLEM_DEBOUNCE_MS, type Problem, type ProblemTracker, type Report } from './tracker.js';
 import { recoveryText, servedText } from './wording.js';
 
@@ -42,12 +43,15 @@ export interface SingleEventState extends StateFromEarlierEvents {
 export interface SingleEvent {
   message: NotificationMessage;
   isForAll?: boolean;
+  about: MessageSubject;
 }
 
 export const emptySingleEventState = (): SingleEventState => ({ epochs: {}, troubles: {} });
 
 /** The key of the outage that the last node reports while it stops. */
 const LAST_NODE_KEY = 'last-node';
+/** The suffix of the key under which a warning that has become critical is reported. */
+const ESCALATED = ' critical';
 
 function isCriticalFor(news: NotificationContent, name?: string): boolean {
   const { event, severity = NOTIFY_EVENTS[event].severity } = news;
@@ -87,7 +91,7 @@ export class SingleEvents {
   /** Versions up to 0.4.0 took the key of an alarm from its text. An alarm that they reported keeps that key while it lasts. */
   withStoredKeys(conditions: readonly Condition[]): Condition[] {
     const orphans = Object.entries(this.#raised).filter(
-      ([key, { news }]) => !news.subject && !key.endsWith(' critical') && !conditions.some((it) => it.eventKey === key),
+      ([key, { news }]) => !news.subject && !key.endsWith(ESCALATED) && !conditions.some((it) => it.eventKey === key),
     );
     return conditions.map((condition) => {
       const { event, eventKey, package: name } = condition;
@@ -115,7 +119,10 @@ export class SingleEvents {
     if (COPY_PROBLEM_EVENTS.includes(news.event)) this.#lastCopyFailure = { id, at: line.at, news };
     return [
       ...events,
-      { message: createMessage(this.#origin, news, { id, alert: id, time: line.time, state: 'happened' }) },
+      {
+        message: createMessage(this.#origin, news, { id, alert: id, time: line.time, state: 'happened' }),
+        about: { keys: [], isCriticalOnly: false, isShared: false },
+      },
     ];
   }
 
@@ -149,6 +156,10 @@ export class SingleEvents {
       .map(([key]) => this.#event(key).message);
   }
 
+  isOpen(id: string): boolean {
+    return Object.values(this.#raised).some((it) => it.id === id);
+  }
+
   /** A warning that becomes critical is a second problem, so that a program can pair each `raised` with one `over`. */
   #escalation(problem: Problem, pagers: readonly Problem[]): Problem | null {
     const wasWarning = ({ eventKey = '' }: Problem): boolean =>
@@ -157,7 +168,7 @@ export class SingleEvents {
     if (!wasWarning(problem) || (hasSettled && !isCriticalFor(problem))) return null;
     return {
       ...problem,
-      eventKey: `${problem.eventKey} critical`,
+      eventKey: `${problem.eventKey}${ESCALATED}`,
       since: problem.severitySince,
       over: 'An outage has ended',
       isRedundant: !hasSettled || pagers.some((it) => !wasWarning(it) && isCriticalFor(it, problem.package)),
@@ -245,10 +256,17 @@ export class SingleEvents {
   /** Returns the message that raises the problem, with any changes. */
   #event(key: string, content?: Partial<NotificationContent>, fields?: Partial<NotificationMessage>): SingleEvent {
     const { cluster, sender } = this.#origin;
-    const { id, isShared, news, beganAt } = this.#raised[key]!;
+    const { id, isShared, news, beganAt, awaits = [] } = this.#raised[key]!;
     const keepsId = COPY_PROBLEM_EVENTS.includes(news.event) || news.event === 'node-stopped';
     const alert = keepsId ? id : hashId(cluster, isShared ? '' : sender, key);
     const rest = { id, alert, time: new Date(beganAt).toISOString(), state: 'raised' as const, ...fields };
-    return { message: createMessage(this.#origin, { ...news, ...content }, rest), isForAll: key === LAST_NODE_KEY };
+    const isCriticalOnly = key.endsWith(ESCALATED);
+    const own = isCriticalOnly ? key.slice(0, -ESCALATED.length) : key;
+    const about = { keys: [own, ...awaits.map((name) => `down ${name}`)], isCriticalOnly, isShared };
+    return {
+      message: createMessage(this.#origin, { ...news, ...content }, rest),
+      isForAll: key === LAST_NODE_KEY,
+      about,
+    };
   }
 }

@@ -109,6 +109,19 @@ export class ProblemTracker {
     return [...this.#problems.values()].some((it) => this.status.now - (it.goneAt ?? it.severitySince) < ms);
   }
 
+  /** Returns the problems that have one of these keys, or event keys. */
+  problemsNamed(keys: readonly string[]): Problem[] {
+    return [...this.#problems.values()].filter(
+      ({ key, eventKey = key }) => keys.includes(key) || keys.includes(eventKey),
+    );
+  }
+
+  /** Returns whether the tracker has started after that wall clock time, and may not know all problems yet. */
+  isCatchingUpSince(wall: number): boolean {
+    const ageMs = this.status.now - this.#startedAt!;
+    return ageMs < STARTUP_SETTLE_PERIODS * this.settlesMs && wall < this.wall - ageMs - STATUS_SKEW_MS;
+  }
+
   get isReconnecting(): boolean {
     return this.cutOffSince === null && this.status.now - this.#lastCutOffAt < RECONNECTS_MS;
   }

@@ -3,6 +3,7 @@ import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { effectWithoutPackages } from '../../render/alarm/describe.js';
 import { serviceStates, servicesSummary, type ServiceState } from '../../render/alarm/service-state.js';
+import type { Fact } from '../../render/diagnosis/fact.js';
 import { formatTimeSpan, joinWithAnd } from '../../render/text/words.js';
 import type { NotificationContent } from './message.js';
 
@@ -33,6 +34,18 @@ export function recoveryText(
   if (node !== undefined && ![status, ...status.peers].some((it) => it.node === node))
     return `${node} was removed from the cluster`;
   return `${over ?? `The problem ${event} has ended`} after ${lasted}`;
+}
+
+/** Returns the subjects for an alarm that stands for an outage which baton's own gate caused, and nothing for any other. */
+export function gateOutageSubjects(
+  { node, alarms }: NodeStatus,
+  { kind, severity }: Fact,
+): { subject?: string; over?: string } {
+  const blockedMs = alarms.find(({ what }) => what === kind)?.details?.['blockedMs'];
+  const gate = `baton's gate on ${node}`;
+  if (typeof blockedMs === 'number') return { subject: `${gate} caused an outage of ${formatTimeSpan(blockedMs)}` };
+  if (kind !== 'gate-refused' || severity !== 'critical') return {};
+  return { subject: `${gate} blocks the clients`, over: `The outage that ${gate} caused has ended` };
 }
 
 export function outageSubject(services: readonly ServiceState[]): string {

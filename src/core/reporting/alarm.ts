@@ -100,7 +100,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   };
   'gate-refused': Failure;
   'gate-flushed': Failure;
-  'gate-slow': Delay;
+  'gate-slow': Delay & { blockedMs?: Ms };
   'address-in-use': { package: string; address: string; mac?: string };
 
   // Nodes and heartbeats

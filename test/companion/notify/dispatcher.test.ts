@@ -12,14 +12,14 @@ import { directoryForTest } from '../../kit/scoped-directory.js';
 import { makeMessage, openDispatcher, parseReceivers, soon } from './samples.js';
 
 /** Starts a webhook server that responds with `status`. With status 0, it never responds. */
-async function hookThatAnswers(status: number) {
+async function hookThatAnswers(status: number, afterMs = 0) {
   const hook = { status, entry: '', tries: [] as string[], taken: [] as string[] };
   const server = createServer((request, response) => {
     const { status } = hook;
     const answer = ({ id, text }: NotificationMessage): void => {
       hook.tries.push(id);
       if (status === 200) hook.taken.push(text);
-      if (status !== 0) response.writeHead(status).end();
+      if (status !== 0) setTimeout(() => response.writeHead(status).end(), afterMs);
     };
     (json(request) as Promise<NotificationMessage>).then(answer, () => response.destroy());
   }).listen(0, '127.0.0.1');
@@ -47,6 +47,19 @@ test('a message is retried under the same ID until it is delivered, in order and
   const third = await openDispatcher(folder, hook.entry);
   third.office.dispatch([makeMessage('nic-down', 'three')]);
   await soon(() => expect(hook.taken).toEqual(['one', 'two', 'three']));
+});
+
+test.each([
+  { why: 'a final stop waits for a critical message', wasStopped: true, event: 'package-down', notes: ['sent'] },
+  { why: 'a restart does not wait', wasStopped: false, event: 'package-down', notes: [] },
+  { why: 'a warning does not delay a stop', wasStopped: true, event: 'nic-down', notes: [] },
+] as const)('with a slow receiver, $why', async ({ wasStopped, event, notes }) => {
+  const hook = await hookThatAnswers(200, 2000);
+  const opened = await openDispatcher(directoryForTest('notify'), hook.entry);
+  opened.store.state.grouping = { wasStopped, placements: {}, held: [], incidents: {} };
+  opened.office.dispatch([makeMessage(event)]);
+  await opened.office.close();
+  expect(opened.notes).toEqual(notes);
 });
 
 test('a rejected message does not block others, and raises the delivery alarm unless it is about that alarm', async () => {

@@ -38,7 +38,11 @@ function problem(event: NotifyEvent, severity: Severity, more: Partial<Condition
 /** Returns a function that shows the problems to the coordinator for some seconds, and returns what the coordinator sends. */
 function coordinator(): (problems: Condition[], seconds: number, quorum?: boolean, status?: object) => string[] {
   const tracker = new ProblemTracker([], 1000, false);
-  const incidents = new Incidents([], { cluster: 'shop', sender: 'alpha' }, tracker, () => false);
+  const incidents = new Incidents([], { cluster: 'shop', sender: 'alpha' }, tracker, {
+    describe: () => undefined,
+    mayHaveArrived: () => false,
+    withdraw: () => false,
+  });
   let now = 0;
   return (problems, seconds, quorum = true, status = {}) =>
     Array.from({ length: seconds }, () => {

@@ -1,9 +1,6 @@
 /**
  * Checks what mail, a command and a pager get during random overlapping faults. All receivers are behind the simulated
  * network, and only the client and the injected faults say what is true. `BATON_REPEAT` multiplies the number of seeds.
- *
- * In CI, test/companion/notify/scenarios-slow.test.ts covers this feature.
- * @module-tag release
  */
 import { expect, test } from 'vitest';
 import { PACKAGE_METRICS } from '../../../src/companion/metrics/package-metrics.js';
@@ -24,11 +21,15 @@ const RECOVERY_LAG_S = 12;
 
 /** The faults that keep a node from serving. In addition, the receivers can refuse its connections. */
 const faultsOf = (node: string): string[] => [`power-off ${node}`, `cut ${node}.eth0`, `service-off ${node} web`];
-const ALL_FAULTS = [...OWNERS.flatMap(faultsOf), 'refuse alpha', 'refuse beta'];
+/** These faults cut off only some clients, and move nothing. */
+const CONFLICT = `claim client ${VIRTUAL_IP}`;
+const blockedPortOf = (node: string): string => `block-port ${node} 443`;
+const ALL_FAULTS = [...OWNERS.flatMap((node) => [...faultsOf(node), blockedPortOf(node), `refuse ${node}`]), CONFLICT];
 
 interface Case {
   nodes: string[];
   hasPrivateNet: boolean;
+  answersAfterMs?: number;
   /** Each step injects a fault or, if it is active, repairs it, and then waits some seconds. */
   steps: [fault: string, seconds: number][];
 }
@@ -42,13 +43,13 @@ function randomCase(seed: number): Case {
     pick(faults),
     pick([0, 1, 3, 6, 12, 30]),
   ]);
-  return { nodes, hasPrivateNet: pick([true, false]), steps };
+  return { nodes, hasPrivateNet: pick([true, false]), steps, answersAfterMs: pick([0, 1000]) };
 }
 
 function start({ nodes, hasPrivateNet }: Case): Promise<SimulatedCluster> {
   const timing = { name: '', nodeTimeoutMs: 0, cluster: {}, keepalivedS: 0 };
   const scenario = hasPrivateNet ? takeoverNetwork(timing, [], undefined, nodes) : plainNetwork(nodes, [], {});
-  const web = { nodes: OWNERS, resources: [ADDRESS], checks: [{ tcp: 80 }] };
+  const web = { nodes: OWNERS, resources: [ADDRESS], ports: [80, 443], checks: [{ tcp: 80 }] };
   Object.assign(scenario.cluster, { packages: { web } }, nodes.length === 2 && { quorum: 'none' });
   return SimulatedCluster.start(scenario);
 }
@@ -87,6 +88,8 @@ async function check(testCase: Case): Promise<string[]> {
   const notifiers = new SimulatedNotifiers(lab, nodes);
   const receivers = Object.entries(notifiers.delivered);
   notifiers.remote = receivers.map(([name]) => name);
+  notifiers.answersAfterMs = testCase.answersAfterMs ?? 0;
+  lab.network.clients.get('client')!.ports.use([VIRTUAL_IP]);
   const active = new Set<string>();
   const owed = new Set<string>();
   const story = [JSON.stringify(testCase)];
@@ -105,11 +108,20 @@ async function check(testCase: Case): Promise<string[]> {
     const before = lab.now();
     await takeSteps(lab, ['wait 1']);
     const healthy = OWNERS.filter((node) => !faultsOf(node).some((it) => active.has(it)));
-    const isServed =
-      lab.allOwners(VIRTUAL_IP).some((it) => healthy.includes(it)) && (await lab.reaches('client', VIRTUAL_IP));
+    const owner = lab.allOwners(VIRTUAL_IP).find((it) => healthy.includes(it));
+    // Only the active node sees a conflict, and only the standby can prove that a port is blocked.
+    const hasProber = OWNERS.some(
+      (it) => it !== owner && !active.has(`power-off ${it}`) && !active.has(`cut ${it}.eth0`),
+    );
+    const isPartial = owner !== undefined && (active.has(CONFLICT) || active.has(blockedPortOf(owner)));
+    const isKnowable = !isPartial || (active.has(CONFLICT) ? notifiers.canReach(owner) : hasProber);
+    const isServed = owner !== undefined && !isPartial && (await lab.reaches('client', VIRTUAL_IP));
     const canTell =
       Math.max(...nodes.map((node) => lasted(`reach ${node}`, notifiers.canReach(node)))) >= REPORTED_WITHIN_S;
-    const [outageS, noStandbyS] = [lasted('outage', !isServed), lasted('standby', isServed && healthy.length < 2)];
+    const [outageS, noStandbyS] = [
+      lasted('outage', !isServed && isKnowable),
+      lasted('standby', isServed && healthy.length < 2),
+    ];
     for (const fault of ALL_FAULTS) lasted(fault, active.has(fault));
     for (const [name, messages] of receivers) {
       if (canTell && outageS >= REPORTED_WITHIN_S) {
@@ -122,9 +134,8 @@ async function check(testCase: Case): Promise<string[]> {
         owed.add('standby');
         expect(unresolved(messages, true), explain(`${name} missed the lost standby`, messages)).not.toEqual([]);
       }
-      // A recovery that waited in a queue speaks about the past.
-      for (const { state, event, node, packages, severity, at, queuedAt } of messages) {
-        if (state !== 'over' || at <= before || queuedAt < at) continue;
+      for (const { state, event, node, packages, severity, at } of messages) {
+        if (state !== 'over' || at <= before) continue;
         const endsOutage = packages
           ? packages.length > 0
           : severity === 'critical' && !unresolved(messages).some((it) => it.severity === severity);
@@ -158,9 +169,12 @@ async function check(testCase: Case): Promise<string[]> {
   for (const [i, [fault, forS]] of steps.entries())
     await toggle(fault, i < steps.length - 1 ? forS : REPORTED_WITHIN_S + 3);
   for (const fault of [...active]) await toggle(fault, active.size > 1 ? 2 : 25);
+  // A conflict is over after a minute without a sign of it.
+  if (steps.some(([fault]) => fault === CONFLICT)) await takeSteps(lab, ['wait 60']);
   await notifiers.skip(60_000);
+  await takeSteps(lab, ['wait 5']);
   for (const [name, messages] of receivers)
-    expect(unresolved(messages).length, explain(`${name} lacks a recovery`, messages)).toBe(0);
+    expect(unresolved(messages).length, explain(`${name} still has an open alert`, messages)).toBe(0);
   return [...owed];
 }
 
@@ -168,15 +182,31 @@ test.each([
   ['the coordinator loses its cable during an outage', ['service-off beta web', 'cut alpha.eth0'], 'outage'],
   ['the receivers refuse the coordinator', ['refuse alpha', 'service-off beta web', 'service-off alpha web'], 'outage'],
   ['the standby loses its cable', ['cut beta.eth0'], 'standby'],
-])('every receiver is told if %s', { timeout: 600_000 }, async (_, faults, owed) => {
+  ['one of two ports is blocked', [blockedPortOf('alpha')], 'outage'],
+  ['another host claims the address', [CONFLICT], 'outage'],
+])('every receiver is told if %s', { timeout: 600_000, tags: 'release' }, async (_, faults, owed) => {
   expect(await check({ nodes: OWNERS, hasPrivateNet: true, steps: faults.map((it) => [it, 3]) })).toEqual([owed]);
 });
 
-const SEEDS = Array.from({ length: repetitions(4) }, (_, i) => i + 1);
+test('a recovery that waited on a refused node does not close the alert of the next outage', async () => {
+  const steps: Case['steps'] = [
+    ['service-off beta web', 0],
+    ['service-off alpha web', 20],
+    ['refuse alpha', 0],
+    ['service-off alpha web', 15],
+    ['service-off alpha web', 40],
+    ['refuse alpha', 0],
+  ];
+  const testCase = { nodes: OWNERS, hasPrivateNet: false, steps, answersAfterMs: 1000 };
+  expect(await check(testCase)).toEqual(['outage']);
+}, 600_000);
+
+/** In seed 30, a node loses power while it waits for the receiver's answer. */
+const SEEDS = [...new Set([...Array.from({ length: repetitions(4) }, (_, i) => i + 1), 30])];
 
 test.each(SEEDS)(
   'seed %i: every receiver gets each lasting problem and its recovery',
-  { timeout: 600_000 },
+  { timeout: 600_000, tags: 'release' },
   async (seed) => {
     await check(randomCase(seed));
   },

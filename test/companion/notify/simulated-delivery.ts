@@ -5,7 +5,7 @@ import { emptySingleEventState } from '../../../src/companion/notify/single-even
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { Notifier, type MessagesByReceiver } from '../../../src/companion/notify/notifier.js';
 import { SLOW_DELIVERY_MS } from '../../../src/companion/notify/dispatcher.js';
-import { emptyOutbox } from '../../../src/companion/notify/outbox.js';
+import { emptyOutbox, nextAlertToSend } from '../../../src/companion/notify/outbox.js';
 import type { Receiver } from '../../../src/companion/notify/receiver.js';
 import type { NotifyState } from '../../../src/companion/notify/store.js';
 import type { NodeStatus } from '../../../src/core/status.js';
@@ -14,6 +14,8 @@ import { loadScenario } from '../../../src/simulation/load.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 
 const POLL_INTERVAL_MS = 250;
+/** The time of the third failed attempt. */
+const FAILING_AFTER_MS = 3000;
 /** The wall-clock time at which the scenario run begins. */
 const EPOCH = Date.parse('2030-01-01T00:00:00Z');
 const RECEIVERS: Receiver[] = [
@@ -38,12 +40,15 @@ interface Companion {
   /** The last time at which no message was queued, and whether batond has the alarm `notify`. */
   deliveredAt: number;
   isFailing: boolean;
+  /** For each receiver, the time since which a message is being sent, and the message that awaits its answer. */
+  attempts: Record<string, { since: number | null; message: NotificationMessage | null }>;
 }
 
 /** Polls the notifiers whenever the lab runs. The remote receivers are on the host `client`. */
 export class SimulatedNotifiers {
   readonly delivered: Deliveries = { person: [], program: [], pager: [] };
   isMailServerUp = true;
+  answersAfterMs = 0;
   remote: readonly string[] = ['person'];
   /** The nodes whose connections the remote receivers refuse. */
   readonly refused = new Set<string>();
@@ -69,6 +74,7 @@ export class SimulatedNotifiers {
         status: null,
         deliveredAt: 0,
         isFailing: false,
+        attempts: {},
       };
     });
     const [runUntil, injectFault] = [lab.runUntil.bind(lab), lab.injectFault.bind(lab)];
@@ -121,7 +127,7 @@ export class SimulatedNotifiers {
       const lines = journal.filter((it) => it.node === node).slice(companion.linesRead);
       companion.linesRead += lines.length;
       if (companion.notifier === null || lines.some(({ event }) => event === 'node-started')) {
-        Object.assign(companion, { deliveredAt: at, isFailing: false });
+        Object.assign(companion, { deliveredAt: at, isFailing: false, attempts: {} });
         companion.state = JSON.parse(JSON.stringify(companion.state)) as NotifyState;
         companion.notifier = new companion.version(companion.state, {
           origin: { cluster: 'shop', sender: node },
@@ -140,17 +146,25 @@ export class SimulatedNotifiers {
     const { node, state } = companion;
     for (const [name, received] of Object.entries(this.delivered)) {
       const outbox = state.outboxes[name]!;
-      const queued = [
-        ...(outbox.sending ? [outbox.sending] : []),
-        ...outbox.waiting,
-        ...messages[name]!.map((it) => ({ ...it, queuedAt: at })),
-      ] as TimedMessage[];
-      const isUp = name !== 'person' || this.isMailServerUp;
-      if (queued.length > 0 && isUp && (!this.remote.includes(name) || this.canReach(node)))
-        received.push(...queued.splice(0).map((it) => ({ ...it, at })));
-      Object.assign(outbox, { sending: queued.shift() ?? null, waiting: queued });
+      outbox.waiting.push(...messages[name]!.map((it) => ({ ...it, queuedAt: at })));
+      const isUp = (name !== 'person' || this.isMailServerUp) && (!this.remote.includes(name) || this.canReach(node));
+      const attempt = (companion.attempts[name] ??= { since: null, message: null });
+      // The receiver has got the message when the attempt began, and only its answer takes time.
+      while (!attempt.message || at - attempt.since! >= this.answersAfterMs) {
+        if (attempt.message) Object.assign(outbox, { sending: null, trouble: null });
+        if (attempt.message || outbox.sending === null) attempt.since = null;
+        attempt.message = null;
+        const message = nextAlertToSend(outbox) as TimedMessage | null;
+        attempt.since = message && (attempt.since ?? at);
+        if (!isUp && at - (attempt.since ?? at) >= FAILING_AFTER_MS) outbox.trouble = 'the receiver is unreachable';
+        if (message === null || !isUp) break;
+        received.push({ ...message, at });
+        Object.assign(outbox.notes?.[message.id] ?? {}, { wasTried: true });
+        Object.assign(attempt, { since: at, message });
+      }
     }
-    if (Object.values(state.outboxes).every(({ sending }) => sending === null)) companion.deliveredAt = at;
+    const isAnswering = Object.values(companion.attempts).every(({ since, message }) => since === null || message);
+    if (isAnswering) companion.deliveredAt = at;
     const isFailing = at - companion.deliveredAt >= SLOW_DELIVERY_MS;
     const daemon = this.#lab.network.daemons.get(node)!;
     if (isFailing === companion.isFailing || !daemon.awake) return;

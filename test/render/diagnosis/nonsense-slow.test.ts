@@ -1,8 +1,5 @@
 /**
  * Tests that nothing reads baton's own sentences: the same faults lead to the same decisions and advice if all of them are nonsense.
- *
- * In CI, test/render/diagnosis/diagnose-slow.test.ts covers this feature.
- * @module-tag release
  */
 import { afterEach, expect, test, vi } from 'vitest';
 import type { NodeStatus } from '../../../src/core/status.js';
@@ -130,7 +127,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 const CASES = [...OUTAGES, ...MORE_CASES].map((it, i) => ({ ...it, names: NAMINGS[i % NAMINGS.length]! }));
 
-test.each(CASES)('names and words change nothing if $title', async ({ names, ...outage }) => {
+async function check({ names, ...outage }: (typeof CASES)[number]): Promise<void> {
   const ordinary = await run(outage, {});
   const renamed = await run(outage, names);
   speakNonsense();
@@ -143,4 +140,9 @@ test.each(CASES)('names and words change nothing if $title', async ({ names, ...
   expect(expected.toSorted()).toEqual(rename(allConclusions(ordinary.statuses), names).sort());
   expect(allConclusions(scramble(nonsense.statuses))).toEqual(expected);
   expect(nonsense.events).toEqual(renamed.events);
-});
+}
+
+const TITLE = 'names and words change nothing if $title';
+// The last case has the most kinds of message.
+test.each(CASES.slice(-1))(TITLE, check);
+test.each(CASES.slice(0, -1))(TITLE, { tags: 'release' }, check);

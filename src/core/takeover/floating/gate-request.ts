@@ -118,6 +118,7 @@ function reportSlowWrite(context: TakeoverContext, tookMs: Ms): void {
   gate.slowAt = now;
   const delay = {
     forMs: Math.round(tookMs),
+    blockedMs: Math.round(now - gate.known!.leaseEnd!),
     nodeTimeoutMs: tolerantNodeTimeoutMs(Math.max(nodeTimeoutMs, tookMs + heartbeatMs)),
   };
   raiseTakeoverAlarm(context, 'gate slow', 'gate-slow', delay);

@@ -291,6 +291,7 @@ export const NETWORK_ALARMS = {
   'gate-slow': {
     title: 'Gate was updated too slowly',
     news: ['{node} waited too long for nftables', '{node} updates its gate in time again'],
+    causeRank: 2,
     meaning:
       'The lease expired in the kernel while baton was waiting for nftables, which runs one transaction at a time. The alarm ends after one minute.',
     effect: 'The virtual IPs on this node did not answer until the update had finished, or until they had moved.',
@@ -303,6 +304,7 @@ export const NETWORK_ALARMS = {
   'gate-refused': {
     title: 'Gate cannot be updated',
     news: ['{node} cannot update its gate', '{node} can update its gate again'],
+    causeRank: 2,
     meaning:
       'baton repeatedly failed to update the gate, which is the set of nftables rules that blocks a virtual IP on a node without a lease.',
     effect:
