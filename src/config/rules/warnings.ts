@@ -11,6 +11,7 @@ import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
+import { checkRouteResources } from './route-rules.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { ARP_INSPECTION_RATE, countIpv4VirtualIps, fitsArpInspection } from '../../core/configured/arp-inspection.js';
 import { keepsServingWithoutTarget } from '../../core/configured/target-loss.js';
@@ -245,6 +246,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...floatingAddresses(cluster),
     ...warnAboutArpInspection(cluster),
     ...checkAdvertisedPrefixLengths(cluster),
+    ...checkRouteResources(cluster),
     ...warnUnusedLayer2Settings(cluster),
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),

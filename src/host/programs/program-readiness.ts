@@ -13,6 +13,7 @@ import { checkOcfResource } from './ocf-readiness.js';
 import type { ProgramFinding } from './program-finding.js';
 import { checkProviderCommands } from './provider-readiness.js';
 import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
+import { checkPackageRoutes } from './route-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
 import { shellWord } from '../../config/shell-quote.js';
 
@@ -28,6 +29,7 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
       ...(await checkMissingPrerequisites(pkg)),
       ...checkBootMounts(pkg),
       ...checkProviderCommands(pkg),
+      ...(await checkPackageRoutes(cluster, self, pkg)),
     );
     for (const program of programsInStartOrder(pkg)) {
       if (program.kind === 'ocf') found.push(...(await checkOcfResource(pkg, program)));
