@@ -251,6 +251,11 @@ describe('doctor', () => {
         'warning rival: To replace keepalived without an outage, run "baton cutover" on its backup, and then on its master. If it manages only other addresses, no action is needed.',
       ],
     ],
+    [
+      'a keepalived that is stopped but still enabled for a virtual IP',
+      { claimedAtBoot: ['10.77.0.100'] },
+      ['warning rival: remove the address from its configuration, or run: systemctl disable keepalived'],
+    ],
     ['the gate of a stopped batond, which blocks nothing', { daemon: null, closedGate: ['10.77.0.100'] }, []],
     [
       'an unsupported network manager that the host depends on',

@@ -37,6 +37,7 @@ export const healthyEvidence: HostFacts = {
   masquerades: [],
   closedGate: [],
   vrrpPid: null,
+  claimedAtBoot: [],
   packetSockets: true,
   nftables: true,
   key: null,

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonStatus } from '../../client/document.js';
-import { NoDaemon } from '../../client/control.js';
+import { NoDaemon, NotRunning } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
 import { colorizerFor } from '../../render/text/colors.js';
@@ -42,7 +42,9 @@ export default class Status extends BatonCommand {
     const { flags } = await this.parse(Status);
     const runDir = flags['run-dir'];
     if (flags.watch && !this.jsonEnabled()) await this.watch(runDir, flags.verbose);
-    const daemon = await this.withDaemon(runDir, (control) => control.status());
+    const daemon = await this.withDaemon(runDir, (control) => control.status()).catch(async (error: unknown) => {
+      throw error instanceof NotRunning ? await withGateAdvice(error, flags.config, flags['state-dir']) : error;
+    });
     const paint = colorizerFor(process.stdout);
     const options = { width: process.stdout.columns, isVerbose: flags.verbose, omitsProblems: flags.check };
     for (const line of statusText(daemon, paint, options)) this.log(line);
@@ -72,4 +74,11 @@ export default class Status extends BatonCommand {
       await sleep(1000);
     }
   }
+}
+
+async function withGateAdvice({ problem }: NotRunning, config: string, stateDir: string): Promise<NotRunning> {
+  const { findLeftoverGate } = await import('../doctor/leftover-gate.js');
+  // An unreadable configuration must not hide that batond is not running.
+  const found = await findLeftoverGate(config, stateDir).catch(() => []);
+  return new NotRunning([problem, ...found.flatMap(({ text, fix }) => [text, fix])].join('\n'));
 }

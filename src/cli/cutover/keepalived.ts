@@ -1,11 +1,15 @@
 /** Ends, disables and starts keepalived for a cutover. */
 import { existsSync } from 'node:fs';
+import type { Cluster } from '../../config/cluster.js';
+import { parseAddress } from '../../config/values/address.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
 import {
   KEEPALIVED_CONFIG,
   keepalivedConfigHas,
   keepalivedConfigPath,
   type KeepalivedProcess,
   listKeepalivedProcesses,
+  readKeepalivedConfig,
   runsVrrp,
 } from '../../host/keepalived-processes.js';
 import { hasSystemd, run, succeeds, waitUntilClear, writeDropIn } from './system.js';
@@ -37,6 +41,15 @@ export async function inspectKeepalived(): Promise<KeepalivedState> {
     managesIpvs: keepalivedConfigHas(config, 'virtual_server') === true,
     config,
   };
+}
+
+/** Returns the cluster's virtual IPs that a keepalived which is stopped but still enabled will claim at the next boot. */
+export async function findAddressesClaimedAtBoot(cluster: Cluster): Promise<string[]> {
+  const { isRunning, isEnabled, config } = await inspectKeepalived();
+  if (isRunning || !isEnabled) return [];
+  const blocks = (readKeepalivedConfig(config) ?? '').match(/virtual_ipaddress(?:_excluded)?\s*\{[^}]*/g) ?? [];
+  const claimed = blocks.flatMap((block) => block.split(/[\s{/]+/)).map((word) => parseAddress(word)?.address);
+  return floatingAddresses(cluster).flatMap(({ prefix: { address } }) => (claimed.includes(address) ? address : []));
 }
 
 function sendSignal(pid: number, signal: NodeJS.Signals): void {

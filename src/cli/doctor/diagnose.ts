@@ -13,7 +13,8 @@ import { diagnoseMasquerade } from './masquerade.js';
 import { diagnoseNodeTimeout } from './node-timeout.js';
 import { diagnoseCluster } from './cluster-problems.js';
 import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
-import { diagnoseKeepalived, diagnoseLeftoverGate } from './keepalived.js';
+import { diagnoseEnabledKeepalived, diagnoseKeepalived } from './keepalived.js';
+import { diagnoseLeftoverGate } from './leftover-gate.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
 import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
@@ -316,6 +317,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     nics,
     networkFiles,
     diagnoseNetworkManagers,
+    diagnoseEnabledKeepalived,
     diagnoseLeftoverGate,
     diagnoseKeepalived,
     diagnoseCompetingPrograms,

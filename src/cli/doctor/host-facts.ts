@@ -20,8 +20,8 @@ import { listHostNics, type HostNic } from '../../host/host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
 import { checkNetworkConfigFiles, type NetworkFileFinding } from '../../host/network/network-files.js';
 import { resolveAltname } from '../../host/network/altnames.js';
-import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';
-import { readGatedAddresses } from '../../host/network/host-gate.js';
+import { findAddressesClaimedAtBoot } from '../cutover/keepalived.js';
+import { collectGateFacts, type GateFacts } from './leftover-gate.js';
 import { isProgramInPath } from '../../../drivers/program.js';
 import { needsSysctls } from '../../core/takeover/involvement.js';
 import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
@@ -36,7 +36,7 @@ export interface HostProcess {
   args: string[];
 }
 
-export interface HostFacts {
+export interface HostFacts extends GateFacts {
   cluster: Cluster;
   self: ClusterNode;
   host: HostNic[];
@@ -60,10 +60,8 @@ export interface HostFacts {
   savedGates: string[];
   /** The firewall rules that masquerade. */
   masquerades: string[];
-  /** The virtual IPs that the gate blocks, if batond is not running. */
-  closedGate: readonly string[];
-  /** The main process of a keepalived that moves addresses, or null if there is none. */
-  vrrpPid: number | null;
+  /** The virtual IPs that a stopped keepalived will claim at the next boot. */
+  claimedAtBoot: readonly string[];
   packetSockets: boolean;
   nftables: boolean;
   /** The problem with the cluster key, or null if there is none. */
@@ -300,8 +298,8 @@ export async function collectHostFacts(
     networkFiles: checkNetworkConfigFiles(cluster, host),
     savedGates: savedGates(),
     masquerades: await readMasqueradeRules(),
-    closedGate: daemon === null ? await readGatedAddresses('blocked') : [],
-    vrrpPid: listKeepalivedProcesses().find(runsVrrp)?.pid ?? null,
+    ...(await collectGateFacts(daemon)),
+    claimedAtBoot: await findAddressesClaimedAtBoot(cluster),
     packetSockets: existsSync('/proc/net/packet'),
     // Only root can query nftables, so for other users the check is skipped and nftables is assumed to work.
     nftables:

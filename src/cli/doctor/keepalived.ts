@@ -1,6 +1,4 @@
 /** Diagnoses a host on which keepalived and baton meet. The functions are pure. */
-import { withZone } from '../../core/wire/ip.js';
-import { DELETE_GATE } from '../../host/network/host-gate.js';
 import { virtualIpsAddedOutsideBaton } from '../../host/network/inherited-addresses.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
@@ -20,23 +18,14 @@ export function diagnoseKeepalived({ vrrpPid, cluster, self, host }: HostFacts):
   ];
 }
 
-/** Reports a gate that a stopped batond has left, and that blocks an address which other software has added or may add. */
-export function diagnoseLeftoverGate({ daemon, closedGate, vrrpPid, cluster, self, host }: HostFacts): Diagnosis[] {
-  const present = virtualIpsAddedOutsideBaton({ cluster, self }, host).map(({ nic, address }) =>
-    withZone(address.address, nic.nic),
-  );
-  const blocked = closedGate.filter((address) => present.includes(address));
-  if (daemon !== null || closedGate.length === 0 || (blocked.length === 0 && vrrpPid === null)) return [];
-  const gate = "the closed gate (baton's nftables tables) that batond left when it stopped";
+export function diagnoseEnabledKeepalived({ claimedAtBoot }: Pick<HostFacts, 'claimedAtBoot'>): Diagnosis[] {
+  if (claimedAtBoot.length === 0) return [];
   return [
     {
-      what: 'gate-closed',
-      severity: 'error',
-      text:
-        blocked.length > 0
-          ? `${blocked.join(', ')} is on this host but does not answer, because ${gate} blocks it`
-          : `keepalived cannot serve ${closedGate.join(', ')} on this host, because ${gate} would block it`,
-      fix: `To return to keepalived, run "baton cutover --back". To delete only the gate, make sure that no other node is serving the address, and run: ${DELETE_GATE}`,
+      what: 'rival',
+      severity: 'warning',
+      text: `keepalived is stopped but still enabled, so it will claim ${claimedAtBoot.join(', ')} at the next boot`,
+      fix: 'remove the address from its configuration, or run: systemctl disable keepalived',
     },
   ];
 }

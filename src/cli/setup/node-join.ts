@@ -7,6 +7,7 @@ import { allHostFindings } from '../../host/host-check-result.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { hasSystemd } from '../cutover/system.js';
+import { warnAboutEnabledKeepalived } from './preconditions.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
 
@@ -40,6 +41,7 @@ export async function joinRunningCluster(
   if (configuredArbiter(cluster)?.kind === 'disk') await remote.shell.run(batonCommandLine(remote, 'arbiter', 'init'));
   if (starts && hasSystemd() && remote.config === DEFAULT_PATHS.config.preset) {
     await assertHostIsReady(cluster, name);
+    await warnAboutEnabledKeepalived(cluster, log);
     // A daemon from an earlier attempt may have another file. It is not a member, and so serves nothing.
     enableService(UNIT, 'restart');
     log(`${UNIT} is enabled and started.`);

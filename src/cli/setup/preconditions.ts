@@ -9,6 +9,8 @@ import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
+import { findAddressesClaimedAtBoot } from '../cutover/keepalived.js';
+import { diagnoseEnabledKeepalived } from '../doctor/keepalived.js';
 import { isSameAddress, type PlacedAddress } from './init-addresses.js';
 import type { LocalNode } from './local-daemon.js';
 
@@ -56,6 +58,12 @@ export async function assertHostIsReady(cluster: Cluster, self: LocalNode, log: 
   const findings = allHostFindings(await checkHostAndFiles(self.config, cluster, self.name));
   const linesOf = (wanted: string): string[] =>
     findings.filter(({ severity }) => severity === wanted).map(({ text, fix }) => `${text}; ${fix}`);
+  await warnAboutEnabledKeepalived(cluster, log);
   for (const line of linesOf('warning')) log(`warning: ${line}`);
   if (linesOf('error').length > 0) throw new CommandFailure(linesOf('error').join('\n'));
+}
+
+export async function warnAboutEnabledKeepalived(cluster: Cluster, log: (line: string) => void): Promise<void> {
+  const claimedAtBoot = await findAddressesClaimedAtBoot(cluster);
+  for (const { text, fix } of diagnoseEnabledKeepalived({ claimedAtBoot })) log(`warning: ${text}; ${fix}`);
 }
