@@ -7,6 +7,7 @@ import type { Control } from '../client/control.js';
 import type { ConfigFileCommand } from '../client/protocol.js';
 import type { ClusterFile } from '../config/parse.js';
 import { BatonCommand, CommandFailure } from './command.js';
+import { confirmHarm } from './confirmation.js';
 import { sendOperatorRequest, throwIfRefused } from './operator-request.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { changePlanText } from './output/plan-text.js';
@@ -36,6 +37,7 @@ export const applyConfigFlags = {
 interface ApplyFlags {
   'run-dir': string;
   'state-dir': string;
+  'dry-run'?: boolean;
   cold?: boolean;
   force?: boolean;
   wait: boolean;
@@ -44,6 +46,10 @@ interface ApplyFlags {
 
 export abstract class ApplyConfigCommand extends BatonCommand {
   protected refusesBrokenChecks(_flags: ApplyFlags): boolean {
+    return false;
+  }
+
+  protected asksAboutLosses(_flags: ApplyFlags): boolean {
     return false;
   }
 
@@ -66,15 +72,10 @@ export abstract class ApplyConfigCommand extends BatonCommand {
   ): Promise<ConfigChangePlan> {
     const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
-    const plan = await planConfigChange(
-      control,
-      flags['run-dir'],
-      name,
-      file,
-      flags.rehearsal,
-      flags['state-dir'],
-      (text) => progress.show(text),
-    ).finally(() => progress.end());
+    const options = { ...flags, triesCommands: flags['dry-run'] !== true };
+    const plan = await planConfigChange(control, name, file, options, (text) => progress.show(text)).finally(() =>
+      progress.end(),
+    );
     for (const line of [...changePlanText(plan, colorizerFor(process.stdout)), '']) this.log(line);
     const problems = whyConfigPlanIsBlocked(plan, flags.force);
     if (plan.cold.length > 0 && !flags.cold)
@@ -95,6 +96,7 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     confirmMs?: number,
   ): Promise<{ revision: number; plan: ConfigChangePlan }> {
     const plan = await this.plan(control, flags, chosen);
+    if (this.asksAboutLosses(flags)) await confirmHarm(plan.losses ?? [], flags);
     for (const move of plan.moves) {
       const { text } = await sendOperatorRequest(control, undefined, {
         ask: 'package-move',

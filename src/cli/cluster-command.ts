@@ -4,8 +4,9 @@ import type { Control } from '../client/control.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { OperatorRequest } from '../core/request.js';
 import { BatonCommand } from './command.js';
+import { confirmHarm, type ConfirmationFlags } from './confirmation.js';
 import { showDrains, withDrains } from './drain-progress.js';
-import { sendOperatorRequest, type OperatorResult } from './operator-request.js';
+import { sendOperatorRequest, throwIfRefused, type OperatorResult } from './operator-request.js';
 import { ProgressLine } from './progress-line.js';
 import { eventText } from '../render/text/events-text.js';
 import { colorizerFor } from '../render/text/colors.js';
@@ -15,19 +16,35 @@ export const dryRunFlag = {
 };
 
 export const forceMoveFlag = {
-  force: Flags.boolean({ description: 'Proceed even if no destination is ready, which can cause an outage' }),
+  force: Flags.boolean({
+    description: 'Proceed even if no destination is ready, which can cause an outage. It implies --yes',
+  }),
 };
 
 /** Without a terminal, only a request that takes longer than this shows its progress. */
 const QUIET_FOR_MS = 10_000;
 
+/** Returns the warnings of a dry run. A refusal is left to the request itself, unless that would only wait once more. */
+async function predictHarm(control: Control, request: OperatorRequest): Promise<string[]> {
+  if (!('dryRun' in request) || request.dryRun) return [];
+  const answer = await control.ask({ ...request, dryRun: true });
+  if (!answer.ok && answer.why === 'no-quorum') throwIfRefused(answer);
+  return (answer.data as { warnings?: string[] } | undefined)?.warnings ?? [];
+}
+
 export abstract class ClusterOperationCommand extends BatonCommand {
   /**
    * Sends the request and prints the response, or throws `CommandFailure` with the reason if it is refused. The response
-   * arrives when the request has completed, which may include a drain. Progress is shown in the meantime.
+   * arrives when the request has completed, which may include a drain. Progress is shown in the meantime. A
+   * command that can displace a package passes its flags as `confirmation`, so that a dry run comes first.
    */
-  protected async sendAdminRequest(runDir: string, request: OperatorRequest): Promise<OperatorResult> {
+  protected async sendAdminRequest(
+    runDir: string,
+    request: OperatorRequest,
+    confirmation?: ConfirmationFlags,
+  ): Promise<OperatorResult> {
     const done = await this.withDaemon(runDir, async (control) => {
+      if (confirmation) await confirmHarm(await predictHarm(control, request), confirmation);
       const line = new ProgressLine();
       const answered = new AbortController();
       const startedAt = performance.now();

@@ -42,8 +42,8 @@ export class RevisionHistory {
   }
 }
 
-/** Returns the newest revision that differs from the active one and was not itself rolled back. `revisions` is oldest first. */
-export function previousRevision(revisions: readonly RevisionLogEntry[]): RevisionLogEntry | undefined {
+/** Returns the revisions that differ from the active one and were not themselves rolled back. `revisions` is oldest first. */
+export function earlierRevisions(revisions: readonly RevisionLogEntry[]): RevisionLogEntry[] {
   const active = revisions.at(-1);
-  return revisions.filter(({ id }, i) => id !== active?.id && revisions[i + 1]?.cause !== 'went-back').at(-1);
+  return revisions.filter(({ id }, i) => id !== active?.id && revisions[i + 1]?.cause !== 'went-back');
 }

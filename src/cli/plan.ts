@@ -2,11 +2,13 @@
  * Computes what applying a configuration file would do. `baton plan` shows the result, and so does `baton apply` before
  * it starts.
  */
+import { resolve } from 'node:path';
 import type { Control } from '../client/control.js';
 import { computeConfigChange, haveProgramsChanged } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';
 import { diffConfigs, type ConfigDifference } from '../config/difference.js';
 import type { ClusterFile } from '../config/parse.js';
+import { ClusterFileError } from '../config/problem.js';
 import { textWithoutSecrets } from '../config/redaction/redacted-config.js';
 import type { AddressImpact } from '../simulation/what-if/config-change.js';
 import {
@@ -17,7 +19,9 @@ import {
 import type { ClusterConfigValidation, NodeConfigValidation } from '../core/configured/revision.js';
 import type { NodeStatus } from '../core/status.js';
 import { CommandFailure, EXIT } from './command.js';
-import { RevisionHistory } from './history.js';
+import type { RevisionLogEntry } from '../core/configured/revision-record.js';
+import { earlierRevisions, RevisionHistory } from './history.js';
+import { describeLosses } from './plan-losses.js';
 import { checkPackageCount } from '../config/rules/size-limits.js';
 import { shellWord } from '../config/shell-quote.js';
 import { resolvePathOption } from '../host/default-paths.js';
@@ -60,34 +64,52 @@ export interface ConfigChangePlan {
   isIncomplete?: true;
   /** The packages with a changed health check that fails on every node, although the old one passes. Absent if there are none. */
   brokenChecks?: string[];
+  /** Sentences about what the file takes away, such as a served address or a newer revision. Absent if there are none. */
+  losses?: string[];
 }
+
+interface PlanOptions {
+  'run-dir': string;
+  'state-dir': string;
+  rehearsal: boolean;
+  /** Whether the nodes may run the file's `command` checks, which can have side effects. */
+  triesCommands: boolean;
+}
+
+/** A file is compared with this many earlier revisions, to find out whether it is a copy of one. */
+const EARLIER_REVISIONS_MAX = 5;
 
 /** A change to these sections cannot affect clients, so it is not simulated. */
 const REPORTING_SECTIONS = ['notify', 'log', 'console'];
 
 export async function planConfigChange(
   control: Control,
-  runDir: string,
   name: string,
   { text }: ClusterFile,
-  shouldSimulate: boolean,
-  stateDir?: string,
+  { 'run-dir': runDir, 'state-dir': stateDir, rehearsal: shouldSimulate, triesCommands }: PlanOptions,
   onProgress?: (text: string) => void,
 ): Promise<ConfigChangePlan> {
-  const [running, { status }] = await Promise.all([control.clusterFile(), control.status()]);
+  const [running, daemon] = await Promise.all([control.clusterFile(), control.status()]);
+  const { status } = daemon;
   const now = whatIfInputFromStatus(running.text, running.path, status);
   const next = whatIfInputFromConfig(textWithoutSecrets(text), name);
   const [tooMany] = checkPackageCount(next.cluster);
   if (tooMany && next.cluster.packages.length > now.cluster.packages.length)
     throw new CommandFailure(`${name}: ${tooMany.text}`, EXIT.usage);
-  const answer = await control.file(runDir, { does: 'plan', text });
+  const hasCommands = next.cluster.packages.some(({ checks }) =>
+    checks?.some(({ target }) => target.kind === 'command'),
+  );
+  const answer = await control.file(runDir, {
+    does: 'plan',
+    text,
+    ...(triesCommands && hasCommands && { triesCommands }),
+  });
   const { verdicts, away } = (answer.data as ClusterConfigValidation | undefined) ?? { verdicts: {}, away: [] };
   // If this node was restarted with an edited file, it runs that file while the cluster still runs the stored revision.
   // The plan must then be compared with that revision.
-  const revised =
-    status.file?.departs === 'edited' && stateDir !== undefined
-      ? await loadRevision(stateDir, status.file.number)
-      : null;
+  const { departs, number } = status.file ?? {};
+  const [revised = null] =
+    departs === 'edited' ? await loadRevisions(stateDir, (all) => all.filter((it) => it.number === number)) : [];
   const base = revised ?? now;
   const changes = diffConfigs(base.file, next.file);
   // Read the status again, and count only the nodes whose configuration differed both times, because nodes also differ
@@ -104,6 +126,8 @@ export async function planConfigChange(
   const isRunning = (name: string): boolean =>
     status.packages.some((it) => it.name === name && it.state !== 'halted' && it.node !== null);
   const brokenChecks = findBrokenChecks(next.cluster, verdicts);
+  const earlier = await loadRevisions(stateDir, (all) => earlierRevisions(all).slice(-EARLIER_REVISIONS_MAX));
+  const losses = describeLosses(daemon, { active: base, next, earlier }, resolve(name) === resolve(running.path));
   const plan: ConfigChangePlan = {
     file: name,
     revision: status.file?.number ?? 1,
@@ -130,6 +154,7 @@ export async function planConfigChange(
     ...(differing.length > 0 && { differing }),
     ...(isIncomplete && { isIncomplete }),
     ...(brokenChecks.length > 0 && { brokenChecks }),
+    ...(losses.length > 0 && { losses }),
   };
   // The simulator assumes that health checks pass.
   if (brokenChecks.length > 0 || changes.every(({ at }) => REPORTING_SECTIONS.includes(at.split(/[.[]/)[0]!)))
@@ -151,16 +176,18 @@ function differingNodes(status: NodeStatus): string[] {
   return status.alarms.flatMap(({ what, about }) => (what === 'other-file' ? (about.node ?? []) : []));
 }
 
-/** Loads a revision from the state directory. Returns null if the directory does not have that revision. */
-async function loadRevision(stateDir: string, number: number): Promise<WhatIfClusterInput | null> {
+/** Loads the selected revisions from the state directory. Returns none if one of them is missing or no longer valid. */
+async function loadRevisions(
+  stateDir: string,
+  select: (all: readonly RevisionLogEntry[]) => RevisionLogEntry[],
+): Promise<WhatIfClusterInput[]> {
   try {
     const history = new RevisionHistory(stateDir);
-    return whatIfInputFromConfig(
-      textWithoutSecrets(await history.text(history.revision(number))),
-      `revision ${number}`,
-    );
+    const load = async (entry: RevisionLogEntry): Promise<WhatIfClusterInput> =>
+      whatIfInputFromConfig(textWithoutSecrets(await history.text(entry)), `revision ${entry.number}`);
+    return await Promise.all(select(history.revisions).map(load));
   } catch (error) {
-    if (error instanceof CommandFailure) return null;
+    if (error instanceof CommandFailure || error instanceof ClusterFileError) return [];
     throw error;
   }
 }

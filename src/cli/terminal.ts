@@ -10,6 +10,11 @@ export function printLines(stream: 'stdout' | 'stderr', lines: readonly string[]
   console[stream === 'stdout' ? 'log' : 'error'](lines.map(sanitizeForTerminal).join('\n'));
 }
 
+/** Prints a question to standard output, and leaves the cursor after it. */
+export function printPrompt(text: string): void {
+  process.stdout.write(sanitizeForTerminal(text));
+}
+
 /** Prints the lines to standard output, and clears the screen first if that is a terminal. */
 export function redrawScreen(lines: readonly string[]): void {
   if (process.stdout.isTTY) process.stdout.write(CLEAR_SCREEN);

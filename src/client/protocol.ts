@@ -45,10 +45,10 @@ export type MoveNotification = { is: 'listening' } | PlannedMoveNotice;
 
 /**
  * A command that changes the configuration. `text` is the content of a configuration file. `rewrite` replaces an
- * outdated file on this node's disk with the active one.
+ * outdated file on this node's disk with the active one. With `triesCommands`, a plan runs the new `command` checks.
  */
 export type ConfigFileCommand =
-  | { does: 'plan'; text: string }
+  | { does: 'plan'; text: string; triesCommands?: boolean }
   | { does: 'apply'; text: string; cold?: boolean; confirmMs?: number }
   | { does: 'keep' | 'rewrite' | 'restart' };
 

@@ -140,7 +140,7 @@ export type ConfigFileAction =
    * Stores a configuration text and validates it against this host. The text either comes from another node, compressed
    * and encrypted in `parcel`, or is already on this node. The result is the input `file-read`.
    */
-  | { kind: 'read-file'; id: ConfigTextId; parcel?: string }
+  | { kind: 'read-file'; id: ConfigTextId; parcel?: string; triesCommands?: true }
   /**
    * Activates a configuration text that was read earlier. The result is `file-taken` or, if `restarts` is set, a
    * restart of the daemon with that text.

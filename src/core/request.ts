@@ -39,7 +39,7 @@ export type OperatorRequest =
  */
 export type ConfigFileRequest =
   /** Has every reachable node validate the configuration text. The response data is a `ClusterConfigValidation`. */
-  | { ask: 'file-plan'; id: ConfigTextId }
+  | { ask: 'file-plan'; id: ConfigTextId; triesCommands?: true }
   /**
    * Validates the text like `file-plan`, and then has the coordinator commit it. The response data holds the `number`
    * of the new revision, which is then on probation. `cold` applies it even if all daemons have to restart. With

@@ -1,6 +1,6 @@
 /** Plans on a node that was restarted with an edited file, and so runs a configuration that the other nodes do not have. */
 import { beforeAll, expect, test } from 'vitest';
-import { previousRevision } from '../../src/cli/history.js';
+import { earlierRevisions } from '../../src/cli/history.js';
 import { changePlanText } from '../../src/cli/output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
 import type { Control } from '../../src/client/control.js';
@@ -50,7 +50,8 @@ function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<Conf
     status: () => Promise.resolve({ status }),
     file: () => Promise.resolve({ ok: true, text: '', data: { verdicts: {}, away: [] } }),
   } as unknown as Control;
-  return planConfigChange(control, '', 'cluster.yaml', parseClusterFile(EDITED, 'cluster.yaml'), false, stateDir);
+  const options = { 'run-dir': '', 'state-dir': stateDir, rehearsal: false, triesCommands: false };
+  return planConfigChange(control, 'cluster.yaml', parseClusterFile(EDITED, 'cluster.yaml'), options);
 }
 
 test('baton plan compares an edited configuration file with the revision that the cluster runs', async () => {
@@ -97,7 +98,7 @@ test('rollback chooses the previous configuration, and skips one that failed its
     { number: 3, id: 'c', cause: 'applied' },
     { number: 4, id: 'b', cause: 'went-back' },
   ];
-  expect([0, 1, 2, 3, 4].map((length) => previousRevision(log.slice(0, length))?.number)).toEqual([
+  expect([0, 1, 2, 3, 4].map((length) => earlierRevisions(log.slice(0, length)).at(-1)?.number)).toEqual([
     undefined,
     undefined,
     1,

@@ -13,7 +13,8 @@ const CLUSTERS = [
   { cluster: 'three nodes', options: [], tags: ['release'] },
   { cluster: 'two nodes and an arbiter', options: ['ARBITER'], tags: [] },
   { cluster: 'three nodes and two forces', options: [...TWO_FORCES, 'ELECTIONS=3'], tags: ['release'] },
-  { cluster: 'two nodes, an arbiter and two forces', options: [...TWO_FORCES, 'ELECTIONS=3', 'ARBITER'], tags: [] },
+  { cluster: 'two nodes, an arbiter and two forces', options: [...TWO_FORCES, 'ARBITER'], tags: [] },
+  { cluster: 'the same and three campaigns', options: [...TWO_FORCES, 'ELECTIONS=3', 'ARBITER'], tags: ['release'] },
 ];
 const hasSpin = spawnSync('spin', ['-V']).status === 0;
 

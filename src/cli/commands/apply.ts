@@ -4,6 +4,7 @@ import { parseDuration } from '../../config/values/duration.js';
 import { parseClusterFile, type ClusterFile } from '../../config/parse.js';
 import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
 import { EXIT, CommandFailure } from '../command.js';
+import { yesFlag } from '../confirmation.js';
 import { RevisionHistory } from '../history.js';
 import { throwIfRefused } from '../operator-request.js';
 import type { ConfigChangePlan } from '../plan.js';
@@ -22,6 +23,7 @@ export default class Apply extends ApplyConfigCommand {
   static override description = [
     'Every online node checks the file first, and nothing changes if any of them rejects it. Virtual IPs that stay in their package are not interrupted. The new configuration gets a revision number and starts a probation period: if the cluster is not healthy within 10 seconds, it rolls back automatically.',
     'The nodes also try the new health checks. The file is refused if a changed check fails on every node while the old one passes. With --reload or --no-rehearsal, that is only a warning.',
+    'In a terminal, the command asks before it takes a served address down, undoes a newer revision, or removes the quorum or the last receiver of notifications. With --revision or --reload, it never asks.',
     'Each node then overwrites its own configuration file, unless that file has local edits. A node that is offline receives the revision when it returns. To preview the change, use "baton plan".',
   ].join('\n\n');
   // The usage line that oclif generates has empty alternatives, because the exclusive flags overlap.
@@ -62,8 +64,9 @@ export default class Apply extends ApplyConfigCommand {
     }),
     force: Flags.boolean({
       description:
-        'Apply the file even if a changed health check fails on every node, or if baton cannot show what it would change on other nodes',
+        'Apply the file even if a changed health check fails on every node, or if baton cannot show what it would change on other nodes. It implies --yes',
     }),
+    ...yesFlag,
     ...applyConfigFlags,
   };
 
@@ -96,6 +99,11 @@ export default class Apply extends ApplyConfigCommand {
   /** Automation skips the rehearsal, and may deploy a check before its service. */
   protected override refusesBrokenChecks({ rehearsal, force }: { rehearsal: boolean; force?: boolean }): boolean {
     return rehearsal && !force;
+  }
+
+  /** Going back to a revision is meant to undo something, and a reload has no operator. */
+  protected override asksAboutLosses({ revision, reload }: ApplyFlags): boolean {
+    return revision === undefined && !reload;
   }
 
   private async restartWithOwnFile(named: string | undefined, flags: ApplyFlags): Promise<{ file: string }> {

@@ -157,7 +157,8 @@ export default class Drill extends BatonCommand {
         : `a drill of ${name} is scheduled every ${flags.every}; the next one is due at ${due}`;
     if (file.cluster.digest === before.cluster.digest) return { ok: true, text: `${text} (unchanged)`, ...next };
     this.#progress.show('Checking the configuration on every node');
-    const problems = whyConfigPlanIsBlocked(await planConfigChange(control, flags['run-dir'], path, file, false));
+    const options = { ...flags, rehearsal: false, triesCommands: false };
+    const problems = whyConfigPlanIsBlocked(await planConfigChange(control, path, file, options));
     if (problems.length > 0)
       throw new CommandFailure([...problems.map(escapeControlCharacters), 'nothing was changed'].join('\n'));
     if (flags['dry-run']) return { ok: true, text: `dry run, with this change: ${text}`, ...next };

@@ -11,7 +11,7 @@ import { SimulationProgress } from '../simulation-progress.js';
 export default class Plan extends BatonCommand {
   static override summary = 'Preview the effect of applying a configuration file';
   static override description =
-    'Lists the differences from the active configuration. Every online node checks the file against its own interfaces, systemd units, scripts and agents, and the simulator predicts the downtime of each virtual IP. Nothing is changed. The exit code is 1 if the file cannot be applied now.';
+    'Lists the differences from the active configuration. Every online node checks the file against its own interfaces, systemd units, scripts and agents, and the simulator predicts the downtime of each virtual IP. Nothing is changed, so a new "command" check is not tried until you apply the file. The exit code is 1 if the file cannot be applied now.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml',
@@ -31,12 +31,11 @@ export default class Plan extends BatonCommand {
     const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
     const plan = await this.withDaemon(flags['run-dir'], (control) =>
-      planConfigChange(control, flags['run-dir'], name, file, flags.rehearsal, flags['state-dir'], (text) =>
-        progress.show(text),
-      ),
+      planConfigChange(control, name, file, { ...flags, triesCommands: false }, (text) => progress.show(text)),
     ).finally(() => progress.end());
     for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${formatConfigProblem(name, warning)}`);
     for (const line of changePlanText(plan, paint)) this.log(line);
+    for (const text of plan.losses ?? []) this.log(`${paint.warn('warning')} ${text}`);
     const problems = whyConfigPlanIsBlocked(plan);
     for (const text of problems) this.logToStderr(`baton: ${text}`);
     if (problems.length > 0) process.exitCode = EXIT.refused;

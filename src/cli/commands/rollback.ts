@@ -3,7 +3,7 @@ import { parseClusterFile } from '../../config/parse.js';
 import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
 import { dryRunFlag } from '../cluster-command.js';
 import { CommandFailure } from '../command.js';
-import { RevisionHistory, previousRevision } from '../history.js';
+import { earlierRevisions, RevisionHistory } from '../history.js';
 import type { ConfigChangePlan } from '../plan.js';
 
 export default class Rollback extends ApplyConfigCommand {
@@ -26,7 +26,8 @@ export default class Rollback extends ApplyConfigCommand {
   async run(): Promise<ApplyResult | { plan: ConfigChangePlan }> {
     const { args, flags } = await this.parse(Rollback);
     const history = new RevisionHistory(flags['state-dir']);
-    const target = args.revision === undefined ? previousRevision(history.revisions) : history.revision(args.revision);
+    const target =
+      args.revision === undefined ? earlierRevisions(history.revisions).at(-1) : history.revision(args.revision);
     if (target === undefined)
       throw new CommandFailure(
         'this node has no earlier configuration to roll back to\nTo list the revisions, run: baton file log',

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../cluster-command.js';
+import { yesFlag } from '../confirmation.js';
 import type { OperatorResult } from '../operator-request.js';
 
 export default class Surrender extends ClusterOperationCommand {
@@ -16,17 +17,19 @@ export default class Surrender extends ClusterOperationCommand {
       description: 'Node to move the packages to (default: the best available node for each package)',
     }),
     ...forceMoveFlag,
+    ...yesFlag,
     ...dryRunFlag,
   };
 
   async run(): Promise<OperatorResult> {
     const { flags } = await this.parse(Surrender);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.sendAdminRequest(flags['run-dir'], {
+    const request = {
       ask: 'surrender',
       ...to,
       ...(flags.force && { force: true }),
       dryRun: flags['dry-run'],
-    });
+    } as const;
+    return this.sendAdminRequest(flags['run-dir'], request, flags);
   }
 }

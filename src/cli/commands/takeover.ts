@@ -1,5 +1,6 @@
 import { Args } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../cluster-command.js';
+import { yesFlag } from '../confirmation.js';
 import type { OperatorResult } from '../operator-request.js';
 
 export default class Takeover extends ClusterOperationCommand {
@@ -12,15 +13,16 @@ export default class Takeover extends ClusterOperationCommand {
   ];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Node to take the packages from', required: true }) };
-  static override flags = { ...forceMoveFlag, ...dryRunFlag };
+  static override flags = { ...forceMoveFlag, ...yesFlag, ...dryRunFlag };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(Takeover);
-    return this.sendAdminRequest(flags['run-dir'], {
+    const request = {
       ask: 'takeover',
       node: args.node,
       ...(flags.force && { force: true }),
       dryRun: flags['dry-run'],
-    });
+    } as const;
+    return this.sendAdminRequest(flags['run-dir'], request, flags);
   }
 }

@@ -5,6 +5,7 @@
  *   requested ──read-file──▶ read
  *                         └─▶ missing ──want──▶ another node ──chunks──▶ read-file, with the payload ──▶ read
  */
+import type { Action } from '../action.js';
 import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
 import { retainEntries } from '../configured/removed-names.js';
 import { sendToPeer } from '../health/monitor.js';
@@ -29,12 +30,16 @@ export function loadConfigText(
   const text = state.texts[id];
   if (text === undefined) {
     state.texts[id] = { is: 'being-read', usedAt: now };
-    out.push({ kind: 'read-file', id });
+    out.push(readAction(context, id));
     return null;
   }
   text.usedAt = now;
   if (text.is === 'missing') fetch(context, id, text, sources);
   return text.is === 'read' ? text.reading : null;
+}
+
+function readAction({ state }: ReconfigContext, id: ConfigTextId): Action & { kind: 'read-file' } {
+  return { kind: 'read-file', id, ...(state.commandTrial === id && { triesCommands: true }) };
 }
 
 function fetch(
@@ -100,7 +105,7 @@ export function handleChunk(
   text.heardAt = now;
   if (text.leaves.length >= count) {
     state.texts[id] = { is: 'being-read', usedAt: now };
-    out.push({ kind: 'read-file', id, parcel: text.leaves.join('') });
+    out.push({ ...readAction(context, id), parcel: text.leaves.join('') });
   } else if (text.leaves.length === text.askedFor) requestChunks(context, id, text);
 }
 

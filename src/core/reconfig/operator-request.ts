@@ -33,6 +33,8 @@ export function beginConfigRequest(context: ReconfigContext, operator: number, r
   const isPlan = request.ask === 'file-plan';
   if (request.ask === 'file-apply' && request.id === state.known?.revision.id) state.known.isWanted = true;
   const survey = request.ask === 'file-keep' ? null : beginValidation(context, request.id, isPlan);
+  if (isPlan) state.commandTrial = request.triesCommands && request.id;
+  if (isPlan && request.triesCommands) survey!.triesCommands = true;
   const base = revisionNumber(state.known?.revision);
   const until = now + coordinatorTimeoutMs(context);
   state.pendingRequests.push({

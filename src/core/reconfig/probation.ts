@@ -6,6 +6,7 @@
  *   addresses released ──healthy for a while──▶ finished
  *                      └─not healthy within 10 s──▶ rolled back
  */
+import { isDeepEqual } from '../base/equality.js';
 import type { Ms } from '../input.js';
 import { logEvent, raiseAlarm } from '../reporting/journal.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';
@@ -26,6 +27,7 @@ import type { NodeEnvironment } from '../environment.js';
 import { recordCommittedRevision } from './activation.js';
 import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';
 import {
+  failoverCountsOf,
   isClusterStateSettled,
   isPackageRunningOnOwner,
   findConfigChangeBlocker,
@@ -112,19 +114,28 @@ function releaseAddressHold(
   const file = { ...document.file! };
   delete file.barred;
   delete file.restores;
-  const orders = withRestoredPackagesEnabled(document);
+  delete file.restoredFailovers;
+  const orders = withoutFailuresOfRejectedFile(document);
   const next = withoutRemovedNodes(env, withoutRemovedPackages(env, { ...document, orders, file }));
   membership.proposeClusterState(env, membershipState, now, next, 'bar-lifted', out);
 }
 
 /**
- * Rule F6: enables the packages that a program disabled under the rejected configuration. If that happened with the
- * rollback itself, a node that had not switched yet could run the faulty program again.
+ * Rule F6: forgets the failures that the rejected configuration caused, and enables the packages that they disabled. If
+ * that happened with the rollback itself, a node that had not switched yet could run the faulty program again.
  */
-function withRestoredPackagesEnabled(document: ClusterState): OperatorOverrides {
-  return (document.file!.restores ?? [])
-    .filter((name) => isDisabledByFailure({ document }, name))
-    .reduce((orders, name) => withPackageOverride(orders, name, { enabled: true }), document.orders);
+function withoutFailuresOfRejectedFile(document: ClusterState): OperatorOverrides {
+  const { restores = [], restoredFailovers } = document.file!;
+  return restores.reduce(
+    (orders, name) =>
+      withPackageOverride(orders, name, {
+        failovers: restoredFailovers?.[name]?.failovers,
+        probeFailovers: restoredFailovers?.[name]?.probeFailovers,
+        resets: (orders.packages[name]?.resets ?? 0) + 1,
+        ...(isDisabledByFailure({ document }, name) && { enabled: true }),
+      }),
+    document.orders,
+  );
 }
 
 /**
@@ -267,9 +278,17 @@ function rollBack(
   const refusal =
     change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
   if (refusal === null) {
-    const restores = trial!.packages.filter((name) => isDisabledByFailure({ document }, name));
+    const { packages, failovers: restoredFailovers = {} } = trial!;
+    const counts = failoverCountsOf(document, packages);
+    const restores = packages.filter(
+      (name) =>
+        !isPackageRunningOnOwner(context, document, name) || !isDeepEqual(counts[name], restoredFailovers[name]),
+    );
     const origin = { by: env.self.name, cause: 'went-back', why: back.why } as const;
-    return proposeRevision(context, document, id, change!, { ...origin, ...(restores.length > 0 && { restores }) });
+    return proposeRevision(context, document, id, change!, {
+      ...origin,
+      ...(restores.length > 0 && { restores, restoredFailovers }),
+    });
   }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
   if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(env)) return;

@@ -8,6 +8,7 @@ import {
   ARBITER_VOTER_NAME,
   type AppliedRevision,
   type ClusterState,
+  type FailoverCounts,
 } from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/voters/quorum.js';
@@ -47,13 +48,25 @@ export function handleProposeMessage(
     quorumSwitchBlocker(context, document, change, message.cold) ??
     availabilityBlocker(context, document, change, message);
   if (refusal !== null) return refusal;
+  const packages = change.packages.filter((name) => isPackageRunningOnOwner(context, document, name));
+  const failovers = failoverCountsOf(document, packages);
   const trial = {
     nodes: change.nodes.filter((node) => node === env.self.name || membershipState.peers[node]?.health === 'alive'),
-    packages: change.packages.filter((name) => isPackageRunningOnOwner(context, document, name)),
+    packages,
+    ...(Object.keys(failovers).length > 0 && { failovers }),
     ...(message.confirmMs > 0 && { confirmMs: message.confirmMs }),
   };
   proposeRevision(context, document, message.id, change, { by: from, cause: 'applied', trial });
   return null;
+}
+
+export function failoverCountsOf({ orders }: ClusterState, names: readonly string[]): FailoverCounts {
+  const counts: FailoverCounts = {};
+  for (const name of names) {
+    const { failovers, probeFailovers } = orders.packages[name] ?? {};
+    if (failovers || probeFailovers) counts[name] = { failovers, probeFailovers };
+  }
+  return counts;
 }
 
 /**
@@ -67,8 +80,8 @@ export function handleConfirmRevisionMessage(
   const { env, now, out, membership: membershipState } = context;
   const document = membership.changeableClusterState(env, membershipState, now);
   if (document?.file?.number !== number || document.file.trial?.confirmMs === undefined) return null;
-  const { nodes, packages } = document.file.trial;
-  const file = { ...document.file, trial: { nodes, packages } };
+  const { confirmMs: _confirmMs, ...trial } = document.file.trial;
+  const file = { ...document.file, trial };
   membership.proposeClusterState(env, membershipState, now, { ...document, file }, 'file-keep', out);
   return null;
 }
@@ -82,7 +95,7 @@ export function proposeRevision(
   document: ClusterState,
   id: ConfigTextId,
   change: ConfigChangeImpact,
-  how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial' | 'restores'>,
+  how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial' | 'restores' | 'restoredFailovers'>,
 ): void {
   const { env, state, now, out, membership: membershipState } = context;
   const revision = nextConfigRevision(document, state.known?.revision, id);

@@ -38,6 +38,7 @@ export interface ValidationRound {
   afresh: boolean;
   /** Set if the text is a draft, which a restart would activate. */
   forRestart?: true;
+  triesCommands?: true;
   /** The nodes that were reachable when the round began, including this node. */
   nodes: string[];
   verdicts: Record<string, NodeConfigValidation>;
@@ -107,6 +108,8 @@ export interface ReconfigState {
   texts: Record<ConfigTextId, CachedConfigText>;
   /** The latest validation request from each peer. `isOwed` means that this node has not sent its result yet. */
   checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms; forRestart?: true }>;
+  /** The text whose `command` checks the driver may run when it reads it, because an operator is applying it. */
+  commandTrial?: ConfigTextId | undefined;
   pendingRequests: PendingConfigRequest[];
   tokens: number;
   watch: RevisionProbationState | null;

@@ -53,7 +53,7 @@ function isCachedAsValid({ state }: ReconfigContext, id: ConfigTextId): boolean 
  */
 export function advanceValidation(context: ReconfigContext, survey: ValidationRound): ClusterConfigValidation | null {
   const { env, now } = context;
-  const { token, id, afresh, forRestart, verdicts } = survey;
+  const { token, id, afresh, forRestart, triesCommands, verdicts } = survey;
   const own = loadConfigText(context, id, reachablePeers(context));
   // The peers start only now, and a large file takes them about as long as it took this node.
   if (own !== null && !(env.self.name in verdicts))
@@ -65,7 +65,14 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
     if (own === null || now - survey.askedAt < resendIntervalMs(env)) return null;
     survey.askedAt = now;
     for (const node of silent)
-      sendTransferMessage(context, node, { says: 'check', token, id, afresh, ...(forRestart && { forRestart }) });
+      sendTransferMessage(context, node, {
+        says: 'check',
+        token,
+        id,
+        afresh,
+        ...(forRestart && { forRestart }),
+        ...(triesCommands && { triesCommands }),
+      });
     return null;
   }
   for (const node of own?.change === null ? [] : silent)
@@ -127,10 +134,11 @@ export function handleValidationResult(
 export function handleValidationRequest(
   context: ReconfigContext,
   node: string,
-  { token, id, afresh, forRestart }: ConfigTransferMessage & { says: 'check' },
+  { token, id, afresh, forRestart, triesCommands }: ConfigTransferMessage & { says: 'check' },
 ): void {
   const { state, now } = context;
   if (state.checks[node]?.token !== token && (afresh || !isCachedAsValid(context, id))) evictConfigText(context, id);
+  if (afresh) state.commandTrial = triesCommands === true ? id : undefined;
   state.checks[node] = {
     token,
     id,

@@ -33,10 +33,18 @@ export function encodeForwardedRequest(forwarded: ForwardedRequest): Uint8Array 
   );
 }
 
+/** This many package names always fit in one part. */
+const STOPS_KEPT = 8;
+
 /** Encodes a response. If it is too long, its data is dropped first and then its text is truncated. */
 export function encodeForwardedResponse({ id, incarnation, answer }: ForwardedResponse): Uint8Array {
   const why = !answer.ok && answer.why !== undefined ? { why: answer.why } : {};
-  const plain: OperatorAnswer = answer.ok ? { ok: true, text: answer.text } : { ok: false, text: answer.text, ...why };
+  // The warning of a dry run must not be lost with the rest of the data.
+  const stops =
+    isRecord(answer.data) && Array.isArray(answer.data['stops']) && answer.data['stops'].slice(0, STOPS_KEPT);
+  const plain: OperatorAnswer = answer.ok
+    ? { ok: true, text: answer.text, ...(stops && { data: { stops } }) }
+    : { ok: false, text: answer.text, ...why };
   for (let length = plain.text.length; ; length = Math.floor(length / 2)) {
     const short = length < plain.text.length ? { ...plain, text: `${plain.text.slice(0, length)}…` } : plain;
     const bytes =

@@ -22,9 +22,9 @@ export type ConfigTransferMessage =
   /**
    * Asks a node to validate that text against its host. With `afresh`, it must not reuse a recent result. With
    * `forRestart`, it omits what only rules out a change while the cluster runs. Version 0.4.0 does not know that field,
-   * and does not repeat it in its verdict.
+   * and does not repeat it in its verdict. Only with `triesCommands` may the node run the text's `command` checks.
    */
-  | { says: 'check'; token: string; id: ConfigTextId; afresh: boolean; forRestart?: true }
+  | { says: 'check'; token: string; id: ConfigTextId; afresh: boolean; forRestart?: true; triesCommands?: true }
   | ({ says: 'verdict'; token: string; forRestart?: true } & NodeConfigValidation)
   /**
    * Asks the coordinator to commit that text if revision `base` is still the newest. `checked` is the number of nodes

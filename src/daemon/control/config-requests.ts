@@ -36,7 +36,11 @@ export function createConfigRequestHandler(
       throw new Error(problem ?? 'only root may plan or apply a configuration');
     switch (request.does) {
       case 'plan':
-        return send({ ask: 'file-plan', id: files.cacheText(request.text) });
+        return send({
+          ask: 'file-plan',
+          id: files.cacheText(request.text),
+          ...(request.triesCommands && { triesCommands: true }),
+        });
       case 'apply': {
         const { text, cold = false, confirmMs } = request;
         return send({ ask: 'file-apply', id: files.cacheText(text), cold, by, ...(confirmMs && { confirmMs }) });

@@ -59,7 +59,14 @@ const CONTROL_REQUEST_SHAPES: Readonly<Record<ControlRequest['ask'], Shape>> = {
   ready: { warning: 'count' },
   operator: { 'onBehalfOf?': 'text' },
   note: { note: 'object' },
-  file: { pass: 'text', does: 'action', 'text?': 'content', 'cold?': 'switch', 'confirmMs?': 'duration' },
+  file: {
+    pass: 'text',
+    does: 'action',
+    'text?': 'content',
+    'triesCommands?': 'switch',
+    'cold?': 'switch',
+    'confirmMs?': 'duration',
+  },
   'link-history': { 'from?': 'text', 'to?': 'text', 'spanMs?': 'duration', 'stepMs?': 'duration' },
 };
 

@@ -17,12 +17,16 @@ interface Trial {
   replaced: HealthCheck | undefined;
 }
 
+/** A command runs as root and can have side effects, so a preview sets `triesCommands` to false. */
 export async function tryNewChecks(
   running: Cluster,
   next: Cluster,
   node: string,
+  triesCommands: boolean,
 ): Promise<Pick<NodeConfigValidation, 'warnings' | 'failedChecks'>> {
-  const trials = listTrials(running, next, node).slice(0, TRIALS_MAX);
+  const trials = listTrials(running, next, node)
+    .filter(({ check }) => triesCommands || check.target.kind !== 'command')
+    .slice(0, TRIALS_MAX);
   const results = await Promise.all(
     trials.map(({ name, check, replaced }) => Promise.all([runOnce(name, check), replaced && runOnce(name, replaced)])),
   );

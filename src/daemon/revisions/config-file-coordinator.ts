@@ -130,8 +130,7 @@ export class ConfigFileCoordinator {
 
   perform(action: ConfigFileAction): void {
     if (action.kind === 'read-file') {
-      const { id, parcel } = action;
-      void this.#read(id, parcel).then((reading) => this.#options.take({ kind: 'file-read', id, reading }));
+      void this.#read(action).then((reading) => this.#options.take({ kind: 'file-read', id: action.id, reading }));
     } else if (action.kind === 'take-file') void this.#activate(action.file, action.restarts);
     else if (action.kind === 'take-draft') void this.#takeDraft();
     else void this.#recordRunning(action.file);
@@ -254,7 +253,8 @@ export class ConfigFileCoordinator {
     return text !== null && configTextId(text) === id ? text : null;
   }
 
-  async #read(id: ConfigTextId, received: string | undefined): Promise<ConfigReadResult | null> {
+  async #read(action: ConfigFileAction & { kind: 'read-file' }): Promise<ConfigReadResult | null> {
+    const { id, parcel: received, triesCommands = false } = action;
     const { encryptConfigText: pack, decryptConfigText: unpack } = await import('../../../drivers/config-payload.js');
     const keys = this.#options.keys();
     const text = received === undefined ? await this.#textById(id) : unpack(received, keys);
@@ -298,7 +298,9 @@ export class ConfigFileCoordinator {
       );
     // A rollback must not wait for the checks.
     const mayTry = read !== null && problems.length === 0 && id !== fallback;
-    const trial = mayTry ? await tryNewChecks(question.running, read.cluster, question.node) : { warnings: [] };
+    const trial = mayTry
+      ? await tryNewChecks(question.running, read.cluster, question.node, triesCommands)
+      : { warnings: [] };
     warnings.unshift(...trial.warnings);
     return {
       ...trial,

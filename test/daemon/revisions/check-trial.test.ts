@@ -32,8 +32,16 @@ test.each([
   ['a corrected check', FAILING, PASSING, 0, undefined],
   ['an unchanged check', FAILING, FAILING, 0, undefined],
 ])('the trial of %s', async (_, before, after, warnings, failedChecks) => {
-  const result = await tryNewChecks(parseCluster(fileWith(before)), parseCluster(fileWith(after)), 'alpha');
+  const result = await tryNewChecks(parseCluster(fileWith(before)), parseCluster(fileWith(after)), 'alpha', true);
   expect([result.warnings.length, result.failedChecks]).toEqual([warnings, failedChecks]);
+});
+
+test.each([
+  { command: 'apply', triesCommands: true, warnings: 1 },
+  { command: 'plan', triesCommands: false, warnings: 0 },
+])('baton $command tries a new command check: $triesCommands', async ({ triesCommands, warnings }) => {
+  const [before, after] = [PASSING, '{ command: [/bin/false] }'].map((it) => parseCluster(fileWith(it)));
+  expect((await tryNewChecks(before!, after!, 'alpha', triesCommands)).warnings).toHaveLength(warnings);
 });
 
 function plan(text: string, shouldSimulate: boolean, alpha?: string, beta?: string) {
@@ -44,7 +52,8 @@ function plan(text: string, shouldSimulate: boolean, alpha?: string, beta?: stri
     status: () => Promise.resolve({ status: emptyNodeStatus }),
     file: () => Promise.resolve({ ok: true, text: '', data }),
   };
-  return planConfigChange(control as never, '', 'cluster.yaml', parseClusterFile(text, 'cluster.yaml'), shouldSimulate);
+  const options = { 'run-dir': '', 'state-dir': '/nonexistent', rehearsal: shouldSimulate, triesCommands: true };
+  return planConfigChange(control as never, 'cluster.yaml', parseClusterFile(text, 'cluster.yaml'), options);
 }
 
 test.each([

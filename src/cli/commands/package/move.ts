@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../../cluster-command.js';
+import { yesFlag } from '../../confirmation.js';
 import type { OperatorResult } from '../../operator-request.js';
 
 export default class PackageMove extends ClusterOperationCommand {
@@ -22,19 +23,21 @@ export default class PackageMove extends ClusterOperationCommand {
       dependsOn: ['to'],
     }),
     ...forceMoveFlag,
+    ...yesFlag,
     ...dryRunFlag,
   };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageMove);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.sendAdminRequest(flags['run-dir'], {
+    const request = {
       ask: 'package-move',
       package: args.name,
       ...to,
       ...(flags.force && { force: true }),
       ...(flags['end-drain'] && { endDrain: true }),
       dryRun: flags['dry-run'],
-    });
+    } as const;
+    return this.sendAdminRequest(flags['run-dir'], request, flags);
   }
 }

@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import { yesFlag } from '../../confirmation.js';
 import type { OperatorResult } from '../../operator-request.js';
 
 export default class PackageStart extends ClusterOperationCommand {
@@ -12,16 +13,21 @@ export default class PackageStart extends ClusterOperationCommand {
   ];
   static override enableJsonFlag = true;
   static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
-  static override flags = { to: Flags.string({ description: 'Node to start the package on' }), ...dryRunFlag };
+  static override flags = {
+    to: Flags.string({ description: 'Node to start the package on' }),
+    ...yesFlag,
+    ...dryRunFlag,
+  };
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageStart);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.sendAdminRequest(flags['run-dir'], {
+    const request = {
       ask: 'package-start',
       package: args.name,
       ...to,
       dryRun: flags['dry-run'],
-    });
+    } as const;
+    return this.sendAdminRequest(flags['run-dir'], request, flags);
   }
 }

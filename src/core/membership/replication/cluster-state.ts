@@ -141,6 +141,9 @@ export interface RecentFailoverSeries {
   backOffMs: number;
 }
 
+/** The recent failovers of each package that has had any. */
+export type FailoverCounts = Record<string, Pick<PackageOverride, 'failovers' | 'probeFailovers'>>;
+
 export interface FenceRecord {
   /** The progress of the fencing. `due` means that no fence agent has succeeded yet. */
   state: 'due' | 'done';
@@ -171,14 +174,15 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
   /**
    * The terms of the new configuration's probation: the nodes that were alive and the packages that were running before
    * the change must be healthy again, or it is rolled back. With `confirmMs`, an operator must also confirm the
-   * revision within that time.
+   * revision within that time. `failovers` holds the counts of those packages from before the change.
    */
-  trial?: { nodes: string[]; packages: string[]; confirmMs?: number };
+  trial?: { nodes: string[]; packages: string[]; confirmMs?: number; failovers?: FailoverCounts };
   /**
-   * The packages that a failing program disabled under the configuration that this revision rolls back. They are
-   * enabled again when `barred` is removed (rule F6).
+   * The packages that failed under the configuration that this revision rolls back, and their earlier counts. Their
+   * failures are forgotten when `barred` is removed (rule F6).
    */
   restores?: string[];
+  restoredFailovers?: FailoverCounts;
   /**
    * Set while the cluster serves with an older file, whose digest the cluster state then has (rule F15). It holds the
    * unfinished part of the change, and the state of the packages and nodes that the older file does not list.

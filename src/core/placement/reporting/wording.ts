@@ -33,3 +33,9 @@ export function packageLabelByName({ packages }: Cluster, name: string): string 
 export function explainPlacementCause(cause: string): string {
   return cause === 'first-placement' ? 'the package is being started for the first time' : cause;
 }
+
+/** Says that a command is about to end the service at these addresses. A package without addresses has an empty list. */
+export function describeLostService(name: string, addresses: readonly string[]): string {
+  const label = formatPackageLabel(name, addresses, []);
+  return `Clients will lose ${label}, because no node will serve ${addresses.length > 1 ? 'these addresses' : 'it'}.`;
+}

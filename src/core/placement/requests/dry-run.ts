@@ -4,11 +4,12 @@
  */
 import type { Cluster, Package } from '../../../config/cluster.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import type { OperatorAnswer } from '../../request.js';
+import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { shouldRunWarmStandbyOnNode } from '../candidates/eligibility.js';
 import { inDependencyOrder } from '../candidates/group.js';
 import { decidePlacements } from '../placement.js';
 import { isProgram } from '../programs.js';
+import { describeLostService } from '../reporting/wording.js';
 import type { ClusterSnapshot, RequestPlan } from '../state.js';
 
 /**
@@ -23,6 +24,11 @@ type PlannedMoves = Record<
   }
 >;
 
+interface PlannedOutcome {
+  ways?: PlannedMoves;
+  stops?: string[];
+}
+
 export interface PlannedStep {
   node: string;
   package: string;
@@ -33,15 +39,17 @@ export interface PlannedStep {
 
 /**
  * Returns the nodes on which a plan stops and starts each package. The result's `ways` is absent if no affected package
- * has programs, because the plan's text is then sufficient.
+ * has programs, because the plan's text is then sufficient. `stops` lists the running packages that it stops unasked.
  */
 export function packageStopsAndStartsInPlan(
   snapshot: ClusterSnapshot,
+  { ask }: OperatorRequest,
   { orders, targets }: RequestPlan,
-): { ways?: PlannedMoves } {
+): PlannedOutcome {
   const { verdicts } = decidePlacements(snapshot, orders);
   const ends: Record<string, string | null> = {};
   const ways: PlannedMoves = {};
+  const stops: string[] = [];
   for (const pkg of inDependencyOrder(snapshot.packages)) {
     const { name, dependsOn, nodes } = pkg;
     const placement = snapshot.document.placements[name];
@@ -52,6 +60,7 @@ export function packageStopsAndStartsInPlan(
       verdict.cause === 'depends-on' ? nodes.find((node) => dependsOn.every((it) => ends[it] === node)) : null;
     const decided = verdict.to === 'node' ? verdict.node : verdict.to === 'rest' ? (follows ?? null) : from;
     const to = (ends[name] = targets[name]?.to ?? decided);
+    if (from !== null && to === null && snapshot.nodes[from]?.jobs[name]?.state === 'running') stops.push(name);
     const moving = (node: string | null): string[] => (to === from || node === null ? [] : [node]);
     const warm = (under: OperatorOverrides, notUnder: OperatorOverrides): string[] =>
       warmOrder(pkg).length === 0
@@ -65,11 +74,29 @@ export function packageStopsAndStartsInPlan(
     if (to !== from || halt.warm.length + start.warm.length > 0)
       ways[name] = { halt, start, ...(drains && { drains }) };
   }
-  return snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram)) ? { ways } : {};
+  const hasPrograms = snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram));
+  const isAskedFor = ask === 'package-halt' || ask === 'cluster-halt';
+  return { ...(hasPrograms && { ways }), ...(stops.length > 0 && !isAskedFor && { stops }) };
+}
+
+/** Words what a dry run would take from the clients. The command line asks with these sentences, and the console shows them. */
+export function addDryRunWarningsToAnswer({ packages }: Cluster, answer: OperatorAnswer): OperatorAnswer {
+  const { stops, ...data } = ((answer.ok && answer.data) || {}) as PlannedOutcome;
+  if (!stops) return answer;
+  const warnings = packages
+    .filter(({ name }) => stops.includes(name))
+    .map(({ name, resources }) =>
+      describeLostService(
+        name,
+        resources.flatMap((it) => (isProgram(it) ? [] : it.address.address)),
+      ),
+    );
+  const lines = warnings.map((text) => `warning: ${text}`);
+  return { ok: true, text: [answer.text, ...lines].join('\n'), data: { ...data, warnings } };
 }
 
 export function addDryRunStepsToAnswer({ packages }: Cluster, answer: OperatorAnswer): OperatorAnswer {
-  const { ways, ...data } = ((answer.ok && answer.data) || {}) as { ways?: PlannedMoves };
+  const { ways, ...data } = ((answer.ok && answer.data) || {}) as PlannedOutcome;
   if (!ways) return answer;
   const each = (does: PlannedStep['does']): PlannedStep[] =>
     inDependencyOrder(packages).flatMap((pkg) => {

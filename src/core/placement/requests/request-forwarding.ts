@@ -15,7 +15,7 @@ import type { Ms } from '../../input.js';
 import * as membership from '../../membership/member.js';
 import { isClusterRequest } from '../../io/request-fields.js';
 import { authorOf, type OperatorAnswer, type ClusterRequest, type OperatorRequest } from '../../request.js';
-import { addDryRunStepsToAnswer } from './dry-run.js';
+import { addDryRunStepsToAnswer, addDryRunWarningsToAnswer } from './dry-run.js';
 import {
   extraTimeoutForMoveListeners,
   createOperatorRequestTask,
@@ -203,7 +203,10 @@ function handleForwardedResponse(context: PlacementStageContext, bytes: Uint8Arr
 
 function answer(context: PlacementStageContext, asked: PendingRequest, response: OperatorAnswer): void {
   context.state.asked = context.state.asked.filter((one) => one !== asked);
-  const complete = addDryRunStepsToAnswer(context.env.cluster, response);
+  const complete = addDryRunWarningsToAnswer(
+    context.env.cluster,
+    addDryRunStepsToAnswer(context.env.cluster, response),
+  );
   reply(context, asked.id, withLoanWarning(context, asked.request, complete));
 }
 

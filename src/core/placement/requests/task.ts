@@ -148,7 +148,7 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
       finish(context, task, {
         ok: true,
         text: [`dry run: ${text}`, ...describeMissingListeners(snapshot, task, planned.plan)].join('\n'),
-        data: { dryRun: true, targets, ...packageStopsAndStartsInPlan(snapshot, planned.plan) },
+        data: { dryRun: true, targets, ...packageStopsAndStartsInPlan(snapshot, task.request, planned.plan) },
       });
     } else if (planned.plan.fence !== undefined && refusedFence(context, planned.plan.fence, task)) {
       continue;

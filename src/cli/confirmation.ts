@@ -1,0 +1,54 @@
+/** Decides for all commands whether to ask before they do harm as a side effect. */
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { Flags } from '@oclif/core';
+import { CommandFailure } from './command.js';
+import { printLines, printPrompt } from './terminal.js';
+
+export const yesFlag = {
+  yes: Flags.boolean({ description: 'Do not ask for confirmation if the command has a harmful side effect' }),
+};
+
+export interface ConfirmationFlags {
+  yes?: boolean | undefined;
+  force?: boolean | undefined;
+  json?: boolean | undefined;
+}
+
+/** A script can have a terminal too, so a question that nobody answers must not stop it. */
+const CONTINUES_AFTER_S = 30;
+
+/** Prints the warnings, if there are any, and asks a user at a terminal. Throws `CommandFailure` if the user cancels. */
+export async function confirmHarm(warnings: readonly string[], { yes, force, json }: ConfirmationFlags): Promise<void> {
+  if (warnings.length === 0) return;
+  const asks = !yes && !force && !json && process.stdin.isTTY && process.stdout.isTTY && !isInBackground();
+  printLines(
+    asks ? 'stdout' : 'stderr',
+    warnings.map((text) => `warning: ${text}`),
+  );
+  if (!asks) return;
+  printPrompt(`Continue? Enter cancels. Without an answer, baton continues in ${CONTINUES_AFTER_S} s. [y/N] `);
+  const answer = await readAnswer();
+  if (answer === null) printLines('stdout', ['']);
+  else if (!/^y(?:es)?$/i.test(answer.trim()))
+    throw new CommandFailure('the command was canceled, and nothing was changed');
+}
+
+/** Returns null at the time limit. The end of the input is no answer. */
+function readAnswer(): Promise<string | null> {
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  let timer: NodeJS.Timeout;
+  return new Promise<string | null>((resolve) => {
+    timer = setTimeout(resolve, CONTINUES_AFTER_S * 1000, null);
+    lines.once('line', resolve);
+  }).finally(() => {
+    clearTimeout(timer);
+    lines.close();
+  });
+}
+
+/** The kernel stops a background process that reads from its terminal, such as one that `timeout` has started. */
+function isInBackground(): boolean {
+  const [, , group, , , foregroundGroup] = readFileSync('/proc/self/stat', 'latin1').split(') ').at(-1)!.split(' ');
+  return foregroundGroup !== '-1' && foregroundGroup !== group;
+}
