@@ -247,9 +247,7 @@ function checkOwner() {
  */
 function checkGlobalFromGit() {
   if (process.env.npm_config_global !== 'true' || !isNpmClone(root)) return;
-  exitWithError(
-    'npm cannot install from git with -g. Run "npm pack <the same URL>", then "npm install -g ./baton-*.tgz".',
-  );
+  exitWithError('npm cannot install from git with -g. Run "npm pack" in a clone, then "npm install -g ./baton-*.tgz".');
 }
 
 // ── npm packages ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -477,6 +475,8 @@ async function compile() {
     exitWithError('Compilation failed. The errors are shown above.');
   }
   copyAssets();
+  // npm 12 would expand a pattern in `files` into one rule for each source map, and take minutes to apply them.
+  writeFileSync(from('dist/.npmignore'), '*.map\n');
   await listCommands();
   writeFileSync(from(STAMP), `${digest}\n`);
   return true;

@@ -74,6 +74,7 @@ function removeShebang(tree: PackageTree, path: string): void {
 /** Lists the files that npm would pack, because `files` in package.json is the single list of what baton consists of. */
 function packedByNpm(root: string): string[] {
   const listing = runTool('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { cwd: root });
-  const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
+  // npm 12 prints an object with the package's name as its key, and earlier versions print an array.
+  const [{ files }] = Object.values(JSON.parse(listing) as object) as [{ files: { path: string }[] }];
   return files.map(({ path }) => path);
 }
