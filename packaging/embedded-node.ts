@@ -2,7 +2,7 @@
  * Copies a Node.js into the package. A build from nodejs.org is a single file. A build from conda-forge also needs
  * shared libraries from its environment, which it finds in `../lib`.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { LicenseSection } from './copyright.js';
 import { PackagingError } from './packaging-error.js';
@@ -40,6 +40,18 @@ export function withoutPrefix(library: Buffer, prefix: string): Buffer {
   return copy;
 }
 
+/**
+ * Removes a binary's symbols. conda has edited some binaries in a way that strip damages, so the result is used only if
+ * it has the same program headers, which describe everything that is loaded.
+ */
+function stripIfHarmless(path: string): void {
+  const stripped = `${path}.stripped`;
+  const segmentsOf = (file: string): string => runTool('readelf', ['--program-headers', '--wide', file]);
+  runTool('strip', ['--strip-unneeded', '--remove-section=.comment', '-o', stripped, path]);
+  if (segmentsOf(stripped) === segmentsOf(path)) writeFileSync(path, readFileSync(stripped));
+  rmSync(stripped);
+}
+
 /** Adds `bin/node` and its private libraries below `home`, and returns the libraries' paths in the staging directory. */
 export function embedNode(tree: PackageTree, home: string, node: TargetNode): string[] {
   const program = join(home, 'bin/node');
@@ -49,8 +61,7 @@ export function embedNode(tree: PackageTree, home: string, node: TargetNode): st
     tree.write(join(home, 'lib', soname), withoutPrefix(readFileSync(path), node.prefix));
     return [tree.resolve(join(home, 'lib', soname))];
   });
-  // conda has edited its binaries in a way that strip can damage.
-  if (added.length === 0) runTool('strip', ['--strip-unneeded', '--remove-section=.comment', tree.resolve(program)]);
+  for (const path of [tree.resolve(program), ...added]) stripIfHarmless(path);
   const inside = `${realpathSync(tree.folder)}/`;
   const outside = privateLibraries(tree.resolve(program)).filter(({ path }) => !path?.startsWith(inside));
   if (outside.length > 0)
