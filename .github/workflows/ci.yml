@@ -6,6 +6,7 @@ on:
     branches: [main]
     tags: ['v*']
   pull_request:
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -14,6 +15,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 24]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -21,13 +26,13 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
       - run: npm test
       - run: node bin/setup.mjs --tests --types
       - run: npm run lint
 
   build:
-    if: github.ref_type == 'tag'
+    if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
     needs: test
     runs-on: ubuntu-24.04
     # The packages require the C library that they were built with, so the build uses the oldest supported Debian.
@@ -54,15 +59,62 @@ jobs:
           name: release
           path: /tmp/release
 
-  draft-release:
+  install:
     needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - name: Install the package, and serve an address with the shipped unit
+        run: |
+          sha256sum --check SHA256SUMS
+          sudo apt-get update
+          sudo apt-get install -y ./baton_*_amd64.deb
+          sudo ip link add baton0 up type veth peer name baton1
+          sudo ip link set baton1 up
+          sudo ip address add 198.51.100.1/24 dev baton0
+          sudo baton init 198.51.100.100
+          systemctl is-active batond
+          ping -c 1 -W 5 198.51.100.100
+          sudo apt-get purge -y baton
+
+  image:
+    needs: build
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: packages
+      - name: Build the image, and run it
+        run: |
+          docker build --file docs/samples/container/Containerfile --tag localhost/baton packages
+          docker run --rm localhost/baton baton demo --simulator
+          docker save localhost/baton | gzip > baton-image-${{ matrix.arch }}.tar.gz
+      - uses: actions/upload-artifact@v4
+        with:
+          name: image-${{ matrix.arch }}
+          path: baton-image-*.tar.gz
+
+  draft-release:
+    if: github.ref_type == 'tag'
+    needs: [install, image]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
         with:
-          name: release
+          merge-multiple: true
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' ./*
         env:
           GH_TOKEN: ${{ github.token }}
