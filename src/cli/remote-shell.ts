@@ -31,6 +31,8 @@ export class RemoteShell {
   #ssh: ChildProcess | null = null;
   /** Each character is one byte. */
   #output = { stdout: '', stderr: '' };
+  /** Whether no script has run yet. Later output may be the cluster key, and must never appear in an error. */
+  #isLoggingIn = false;
   #passwordLine: string | undefined;
   readonly #limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
 
@@ -68,7 +70,9 @@ export class RemoteShell {
     );
     ssh.on('close', () => this.#ssh === ssh && this.close());
     // This discards whatever a login script prints.
+    this.#isLoggingIn = true;
     await this.#send(END);
+    this.#isLoggingIn = false;
     if (this.options.sudo) await this.#becomeRoot();
   }
 
@@ -100,15 +104,23 @@ export class RemoteShell {
       if (texts.every((text) => END_PATTERN.test(text))) return null;
       if (this.#ssh !== null)
         return `${host}: ssh did not finish within ${timeoutMs / 1000} s\nCheck that you can log in to that host, then retry.`;
-      const asUser = `If root cannot log in there, repeat the command with USER@${host} as the host, and add --sudo.`;
-      const isRootRefused = this.#output.stderr.includes('Permission denied') && !host.includes('@');
-      throw this.#failure(...(isRootRefused ? [asUser] : []), this.options.withoutSsh);
+      throw this.#connectionFailure();
     };
     await waitUntilClear(obstacle, { withinMs: timeoutMs }).catch((error: unknown) => {
       this.close();
       throw error;
     });
     return Number(END_PATTERN.exec(this.#output.stdout)![1]);
+  }
+
+  /** On cloud images, root's key has a forced command that names another user on standard output, and then exits. */
+  #connectionFailure(): CommandFailure {
+    const { stdout, stderr } = this.#output;
+    const isRefused = this.#isLoggingIn && (stdout.trim() !== '' || stderr.includes('Permission denied'));
+    if (isRefused) this.#output.stderr = `${stderr}\n${stdout}`;
+    const [, user = 'root', name] = /^(?:(.*)@)?(.*)$/s.exec(this.host)!;
+    const asUser = `If root cannot log in there, repeat the command with USER@${name} as the host, and add --sudo.`;
+    return this.#failure(...(isRefused && user === 'root' ? [asUser] : []), this.options.withoutSsh);
   }
 
   #read(name: 'stdout' | 'stderr'): Buffer {

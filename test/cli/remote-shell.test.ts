@@ -1,0 +1,32 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { RemoteShell } from '../../src/cli/remote-shell.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
+
+/** Returns the error of a script on a host whose ssh is replaced by this shell line. */
+async function failureOf(host: string, line: string, script = 'true'): Promise<string> {
+  const ssh = join(directoryForTest('ssh'), 'ssh');
+  writeFileSync(ssh, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  const shell = new RemoteShell(host, { ssh, sudo: false, withoutSsh: 'Copy the file.' });
+  return shell.run(script).then(String, ({ message }: Error) => message);
+}
+
+const FORCED_COMMAND = 'echo Log in as ubuntu.; exit 142';
+
+test.each([
+  { host: 'alpha', line: FORCED_COMMAND, reason: 'Log in as ubuntu.', suggestsSudo: true },
+  { host: 'root@alpha', line: FORCED_COMMAND, reason: 'Log in as ubuntu.', suggestsSudo: true },
+  { host: 'admin@alpha', line: FORCED_COMMAND, reason: 'Log in as ubuntu.', suggestsSudo: false },
+  { host: 'alpha', line: 'echo Permission denied >&2; exit 255', reason: 'Permission denied', suggestsSudo: true },
+  { host: 'alpha', line: 'echo No route to host >&2; exit 255', reason: 'No route to host', suggestsSudo: false },
+])('a refused login to $host is explained with $reason', async ({ host, line, reason, suggestsSudo }) => {
+  const message = await failureOf(host, line);
+  expect(message.split('\n')[0]).toBe(`${host}: ${reason}`);
+  expect(message.includes('USER@alpha as the host, and add --sudo')).toBe(suggestsSudo);
+});
+
+test('a connection that breaks during a script does not reveal its output, which may be the key', async () => {
+  const message = await failureOf('alpha', 'export SHELL_PID=$$; exec sh', 'echo secret; kill -9 $SHELL_PID');
+  expect(message).toBe('alpha: the command ended without a message\nCopy the file.');
+});
