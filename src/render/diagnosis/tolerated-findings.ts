@@ -23,7 +23,7 @@ export function toleratedFindings(status: NodeStatus): (Fact & Advice)[] {
   return [...stopped, ...faults];
 }
 
-function failedCheck(seenBy: string, pkg: PackageStatus, node: string): (Fact & Advice) | undefined {
+export function failedCheck(seenBy: string, pkg: PackageStatus, node: string): (Fact & Advice) | undefined {
   const result = pkg.checks?.[node];
   const check = result?.passes === false && !result.isReplica ? result.fails : failingWeightedCheck(pkg, node);
   if (check === undefined) return undefined;

@@ -1,6 +1,6 @@
 /** Formats the nodes, heartbeat paths and packages for `baton status`, `baton links` and `baton why`. */
 import { describeAlarms } from '../alarm/describe.js';
-import { isNodeOnline } from '../alarm/heard.js';
+import { isNodeOnline, onlineNodeNames } from '../alarm/heard.js';
 import { serviceSentence, serviceState, serviceStates, type ServiceState } from '../alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { explainCause } from '../events/causes.js';
@@ -19,6 +19,7 @@ import { portNotes, portTexts } from './port-text.js';
 import { failbackText, prioritiesText, priorityNotes } from './priority-text.js';
 import { drainNotes, drainText, lastDrainText, moveFallbackNotes, moveFallbackText } from './relay-text.js';
 import { unverifiedNotes } from '../diagnosis/package-findings.js';
+import { failedCheck } from '../diagnosis/tolerated-findings.js';
 import { standbyFindings } from '../diagnosis/standby-findings.js';
 import { providerAddressText } from './provider-text.js';
 import { formatTable } from './table.js';
@@ -211,6 +212,15 @@ function stateAge(pkg: PackageStatus, service: ServiceState, { now, alarms, peer
   return formatTimeSpan(now - Math.max(alarm.since, ...offlineSince));
 }
 
+/** A check that fails on one of several standby nodes is no problem for the cluster, so no problem mentions it. */
+function failingCheckNotes(status: NodeStatus): string[] {
+  return status.packages.flatMap((pkg) => {
+    const standbys =
+      pkg.ready?.blockers.length === 0 ? onlineNodeNames(status).filter((node) => node !== pkg.node) : [];
+    return standbys.flatMap((node) => failedCheck(status.node, pkg, node)?.text ?? []);
+  });
+}
+
 function packageTable(status: NodeStatus, paint: Colorizer): string[] {
   const { packages } = status;
   const services = serviceStates(status);
@@ -236,6 +246,7 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
   return [
     ...formatTable(columns, rows, paint.dim),
     ...here,
+    ...failingCheckNotes(status).map((text) => paint.warn(text)),
     ...portNotes(packages),
     ...drainNotes(packages),
     ...priorityNotes(packages),
