@@ -33,7 +33,7 @@ export function checkPackageCount({ packages }: Cluster): ConfigFinding[] {
 }
 
 /** Real daemons have run with these sizes. docs/reference/limits.md#cluster-size says in which test. */
-const SUPPORTED = { nodes: 5, packages: 50, addresses: 500, nets: 25, nics: 100 };
+const SUPPORTED = { nodes: 8, packages: 50, addresses: 500, nets: 25, nics: 100 };
 
 function warnAbove(supported: number, count: number, what: string, path: ConfigKeyPath): ConfigFinding[] {
   const text = `${count} ${what} are more than the ${supported} that baton supports; it accepts them, but test a failover under load before you rely on this cluster`;
