@@ -1,5 +1,5 @@
 # A virtual IP for the Kubernetes API, on three control plane nodes. See docs/recipes/kubernetes.md.
-# Not tested: Kubernetes itself. The test uses an HTTPS server that imitates kube-apiserver.
+# Not tested: this file with Kubernetes itself. Its test imitates kube-apiserver, and that of the recipe uses "baton init".
 cluster: kube
 key: /etc/baton/cluster.key
 nets:
@@ -13,6 +13,6 @@ packages:
     nodes: [alpha, beta, gamma]
     # The check is not required, because kubeadm needs the address before the first API server is ready.
     checks:
-      - { http: 'https://127.0.0.1:6443/readyz', every: 1s, fall: 2 }
+      - { http: 'https://127.0.0.1:6443/readyz' }
     resources:
       - { address: 10.77.0.110, net: public }

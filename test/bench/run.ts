@@ -26,6 +26,7 @@ import { whatIfBench } from './what-if-bench.js';
 import { gateBench } from './gate-bench.js';
 import { interfaceFailoverBench } from './local-switch.js';
 import { keepalivedImportBench } from './keepalived-import.js';
+import { kubernetesBench } from './kubernetes.js';
 import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
 import { nfsBench } from './nfs.js';
@@ -59,6 +60,7 @@ const BENCHES: Record<string, Bench> = {
   'unit-crash': unitCrashBench,
   moves: movesBench,
   dns: dnsBench,
+  kubernetes: kubernetesBench,
   gateway: gatewayBench,
   routed: routedBench,
   cutover: cutoverBench,

@@ -175,6 +175,7 @@ export function addNodeToConfig(
   if (cluster.quorum === 'none' && cluster.nodes.length === 2) {
     file.remove(['quorum']);
     more.push('"quorum: none" was removed, because a majority of the three nodes decides which one serves');
+    more.push('two of the three servers must now be online: if two fail, the last server no longer serves alone');
   }
   return joined.size === 0 ? null : { text: file.text(), notes: [...notes, ...more] };
 }
