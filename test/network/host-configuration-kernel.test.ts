@@ -1,7 +1,7 @@
 /**
  * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
@@ -16,6 +16,8 @@ interface Manager {
   /** A package that is downloaded for the test, because installing it could change this host's network. */
   unpack?: string;
   unit: string;
+  /** The command that applies the configuration again, if that is not a restart of the unit. */
+  restart?: string;
   files: Record<string, string>;
   /** The commands that take all primary interfaces down and bring them up again. */
   down: string;
@@ -65,6 +67,19 @@ route-metric=${metric + 100}
 ${hasIpv6 ? `method=manual\naddress1=fd${net}::1/64,fd${net}::fe\nroute-metric=${metric + 100}` : 'method=link-local'}
 `;
 
+const netplanEntry = ({ nic, net, metric, hasIpv6 }: PrimaryNic): string => `    ${nic}:
+      accept-ra: false
+      addresses: [10.${net}.0.1/24${hasIpv6 ? `, 'fd${net}::1/64'` : ''}]
+      routes:
+        - { to: default, via: 10.${net}.0.254, metric: ${metric} }
+        - { to: 10.1${net}.0.0/16, via: 10.${net}.0.254 }
+${hasIpv6 ? `        - { to: default, via: 'fd${net}::fe', metric: ${metric + 100} }\n` : ''}`;
+
+/** The manual's lines for a standby interface. The other standby, eth4, is not mentioned to netplan. */
+const NETPLAN_STANDBY = /```yaml other\n(network:.*?)```/s.exec(
+  readFileSync('docs/configuring/host-network.md', 'utf8'),
+)![1]!;
+
 const filesOf = (path: (nic: string) => string, content: (primary: PrimaryNic) => string): Record<string, string> =>
   Object.fromEntries(PRIMARY_NICS.map((primary) => [path(primary.nic), content(primary)]));
 
@@ -82,6 +97,21 @@ const MANAGERS: Manager[] = [
     program: '/lib/systemd/systemd-networkd',
     unit: 'systemd-networkd',
     files: filesOf((nic) => `/etc/systemd/network/${nic}.network`, networkFile),
+    down: `networkctl down ${NICS}`,
+    up: `networkctl up ${NICS}`,
+  },
+  {
+    name: 'netplan',
+    program: '/lib/systemd/systemd-networkd',
+    unpack: 'netplan.io',
+    unit: 'systemd-networkd',
+    // The machine runs no udev, which netplan asks to rename interfaces.
+    restart: 'ln -sf /bin/true /usr/local/bin/udevadm; netplan apply',
+    files: {
+      '/etc/netplan/50-host.yaml': `network:\n  ethernets:\n${PRIMARY_NICS.map(netplanEntry).join('')}`,
+      '/etc/netplan/90-baton.yaml': NETPLAN_STANDBY,
+      '/etc/network/interfaces': '',
+    },
     down: `networkctl down ${NICS}`,
     up: `networkctl up ${NICS}`,
   },
@@ -125,7 +155,8 @@ function expectOn(server: DebianServer, primary: PrimaryNic, nic: string): void 
   expect(addressesOf(primary).filter((address) => !server.answers(address))).toEqual([]);
 }
 
-describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit, files, down, up, keepsLinkUp }) => {
+describe.each(MANAGERS)('network manager $name', (manager) => {
+  const { name, program, unpack, unit, restart = `systemctl restart ${unit}`, files, down, up, keepsLinkUp } = manager;
   const runs = asRoot && hasSystemd && existsSync(program);
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
@@ -165,7 +196,7 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
     });
 
     test('restarting the network service succeeds and restores all addresses and routes', async () => {
-      run(`systemctl restart ${unit}`);
+      run(restart);
       await allHome();
     });
 
@@ -199,7 +230,7 @@ describe.each(MANAGERS)('network manager $name', ({ name, program, unpack, unit,
         await reboot();
         cables('down');
         await onStandbys();
-        run(`systemctl restart ${unit}`);
+        run(restart);
         await onStandbys();
         cables('up');
         await allHome();

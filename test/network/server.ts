@@ -70,6 +70,7 @@ if [ -n "$5" ]; then
   mkdir -p "$1/debs/partial"
   apt-get -qq install -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o "Dir::Cache::archives=$1/debs" "$5"
   for deb in $(find "$1/debs" -name '*.deb'); do dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink; done
+  ldconfig -r .
 fi
 cp -r "$1"/files/. .
 head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \\n' > etc/baton/cluster.key
