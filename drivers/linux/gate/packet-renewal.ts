@@ -206,13 +206,14 @@ export class PacketRenewal {
       if (endsAt === null) break;
       const tokenMs = step.value.forMs;
       const isArmed = await this.#arm(installed, tokenMs);
+      const tokenEnd = now() + tokenMs;
       between('armed');
       step = write.next('done');
       const choice = !step.done && step.value.do === 'act' ? chooseTimeout(timeouts, step.value.forMs) : null;
       if (choice === null || turn !== this.#turn) break;
       between('checked');
       const { timeoutMs, repeatInMs } = choice;
-      const isDone = isArmed && (now() + timeoutMs <= endsAt || (await this.#act(installed, timeoutMs, tokenMs)));
+      const isDone = isArmed && (now() + timeoutMs <= endsAt || (await this.#act(installed, timeoutMs, tokenEnd)));
       between('acted');
       if (turn !== this.#turn) break;
       if (!isDone) limitAttempts(attempt, timeouts);
@@ -228,7 +229,7 @@ export class PacketRenewal {
   async #arm(installed: Installation, forMs: Ms): Promise<boolean> {
     const key = this.#nextKey();
     send(installed, { do: 'arm', forMs }, key);
-    return this.#waitUntil(forMs, () => {
+    return this.#waitUntil(this.#host.now() + forMs, () => {
       const isArmed = this.#host.tables().every((table) => installed.channel.leftMs(table, TOKEN_SET.name, key) > 0);
       if (isArmed) installed.key = key;
       return isArmed;
@@ -236,10 +237,10 @@ export class PacketRenewal {
   }
 
   /** Returns whether the lease has the new timeout in every table. */
-  #act(installed: Installation, forMs: Ms, tokenMs: Ms): Promise<boolean> {
+  #act(installed: Installation, forMs: Ms, tokenEnd: Ms): Promise<boolean> {
     const wantedEnd = this.#host.now() + forMs - READ_BACK_ERROR_MS;
     send(installed, { do: 'act', forMs }, installed.key);
-    return this.#waitUntil(tokenMs, () => (this.#leaseEndInKernel(installed) ?? -Infinity) >= wantedEnd);
+    return this.#waitUntil(tokenEnd, () => (this.#leaseEndInKernel(installed) ?? -Infinity) >= wantedEnd);
   }
 
   /** Returns the earliest end of the tables' leases, or null if one of them has none. */
@@ -250,11 +251,12 @@ export class PacketRenewal {
     return leftMs > 0 ? now + leftMs : null;
   }
 
-  async #waitUntil(withinMs: Ms, isDone: () => boolean): Promise<boolean> {
-    const turn = this.#turn;
-    for (let waitedMs = 0; turn === this.#turn && waitedMs <= withinMs; waitedMs++) {
+  /** Tests `isDone` at least once, also if the process was paused beyond the deadline. */
+  async #waitUntil(deadline: Ms, isDone: () => boolean): Promise<boolean> {
+    for (const turn = this.#turn; turn === this.#turn; await sleep(1)) {
+      const isLast = this.#host.now() >= deadline;
       if (isDone()) return true;
-      await sleep(1);
+      if (isLast) break;
     }
     return false;
   }
