@@ -106,7 +106,7 @@ const MANAGERS: Manager[] = [
     unpack: 'netplan.io',
     unit: 'systemd-networkd',
     // The machine runs no udev, which netplan asks to rename interfaces.
-    restart: 'ln -sf /bin/true /usr/local/bin/udevadm; netplan apply',
+    restart: 'ln -sf /bin/true /usr/bin/udevadm; netplan apply',
     files: {
       '/etc/netplan/50-host.yaml': `network:\n  ethernets:\n${PRIMARY_NICS.map(netplanEntry).join('')}`,
       '/etc/netplan/90-baton.yaml': NETPLAN_STANDBY,
