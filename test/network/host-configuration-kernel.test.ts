@@ -75,8 +75,8 @@ const netplanEntry = ({ nic, net, metric, hasIpv6 }: PrimaryNic): string => `   
         - { to: 10.1${net}.0.0/16, via: 10.${net}.0.254 }
 ${hasIpv6 ? `        - { to: default, via: 'fd${net}::fe', metric: ${metric + 100} }\n` : ''}`;
 
-/** The manual's lines for a standby interface. The other standby, eth4, is not mentioned to netplan. */
-const NETPLAN_STANDBY = /```yaml other\n(network:.*?)```/s.exec(
+/** The manual's lines that keep networkd away from eth1. The other standby, eth4, is not mentioned to netplan. */
+const UNMANAGED_STANDBY = /```ini\n(\[Match.*?)```/s.exec(
   readFileSync('docs/configuring/host-network.md', 'utf8'),
 )![1]!;
 
@@ -109,7 +109,8 @@ const MANAGERS: Manager[] = [
     restart: 'ln -sf /bin/true /usr/bin/udevadm; netplan apply',
     files: {
       '/etc/netplan/50-host.yaml': `network:\n  ethernets:\n${PRIMARY_NICS.map(netplanEntry).join('')}`,
-      '/etc/netplan/90-baton.yaml': NETPLAN_STANDBY,
+      '/etc/netplan/60-installer.yaml': 'network: { ethernets: { eth1: { dhcp4: true } } }',
+      '/etc/systemd/network/05-baton.network': UNMANAGED_STANDBY,
       '/etc/network/interfaces': '',
     },
     down: `networkctl down ${NICS}`,
