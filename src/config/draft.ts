@@ -18,7 +18,13 @@ export function describeDraft(active: Cluster, edited: Cluster, id: ConfigTextId
   // A node that is left behind on the old channel could never learn that the others have changed over.
   const needed = channel(active) === channel(edited) ? Math.floor(nodes.length / 2) + 1 : nodes.length;
   // One node is never enough, because a mistyped name of its only peer must not take it out of the cluster.
-  return { id, digest: edited.digest, nodes, needed: Math.max(2, needed) };
+  return {
+    id,
+    digest: edited.digest,
+    nodes,
+    needed: Math.max(2, needed),
+    ...(active.key !== edited.key && { hasOtherKey: true }),
+  };
 }
 
 export function ownAddresses({ nodes }: Cluster, node: string): string[] {

@@ -62,7 +62,8 @@ export class SimulatedConfigStore {
   start(): { cluster: Cluster; file: RunningConfig } {
     this.#texts.clear();
     const active = this.isDraft ? this.#lastRun : null;
-    const edited = active !== null && active !== this.onDisk;
+    const known = this.#storedRecord && [this.#storedRecord.onDisk, this.#storedRecord.rejected];
+    const edited = active !== null && active !== this.onDisk && !known?.includes(configTextId(this.onDisk));
     const draft = edited ? this.#draftOf(this.#files.read(active)) : null;
     const diskId = this.addText(draft === null ? this.onDisk : active!);
     const record = this.#storedRecord ?? initialRevisionRecord(diskId);

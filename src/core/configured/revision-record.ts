@@ -29,6 +29,8 @@ export interface RevisionRecord {
    * now has another ID, it has been edited.
    */
   onDisk: ConfigTextId;
+  /** The ID of a revision's text from which the text `onDisk` differs only in its comments. */
+  onDiskEquals?: ConfigTextId;
   /** The ID of a text that the cluster tried and rolled back. */
   rejected?: ConfigTextId;
   /** The history of revisions, with the newest last. */
@@ -91,9 +93,9 @@ export function shouldOverwriteConfigFile({ fallback, departs, leftWith }: Runni
  * edited.
  */
 export function classifyConfigFileOnDisk(
-  { running, onDisk }: RevisionRecord,
+  { running, onDisk, onDiskEquals }: RevisionRecord,
   diskId: ConfigTextId,
 ): 'in-force' | 'old' | 'edited' {
-  if (diskId === running.id) return 'in-force';
+  if (diskId === running.id || (diskId === onDisk && onDiskEquals === running.id)) return 'in-force';
   return diskId === onDisk ? 'old' : 'edited';
 }

@@ -55,6 +55,8 @@ export interface Draft {
   nodes: string[];
   /** How many of these nodes must have the draft, including this one. */
   needed: number;
+  /** Set if the draft names another key file, which only a starting daemon reads. */
+  hasOtherKey?: true;
   /** Set if the draft failed the checks of this host at startup, because no other node has a say (rule F8). */
   problems?: string[];
 }

@@ -6,7 +6,12 @@
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
 import type { Ms } from '../input.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
-import { revisionNumber, runsRevision, type ClusterConfigValidation } from '../configured/revision.js';
+import {
+  revisionNumber,
+  runsRevision,
+  type ClusterConfigValidation,
+  type ConfigTextId,
+} from '../configured/revision.js';
 import { recordCommittedRevision } from './activation.js';
 import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
 import {
@@ -24,7 +29,7 @@ import { beginValidation, listValidationProblems, advanceValidation } from './va
  * Returns how long to wait for the coordinator. An existing coordinator answers within milliseconds, but an election
  * takes a few `nodeTimeout` periods.
  */
-function coordinatorTimeoutMs({ env }: ReconfigContext): Ms {
+export function coordinatorTimeoutMs({ env }: ReconfigContext): Ms {
   return Math.max(5000, 3 * env.cluster.timing.nodeTimeoutMs);
 }
 
@@ -49,11 +54,37 @@ export function beginConfigRequest(context: ReconfigContext, operator: number, r
   });
 }
 
+/** Rule F9: asks the coordinator to apply this node's draft, which `checked` nodes have validated already. */
+export function submitDraft(context: ReconfigContext, id: ConfigTextId, checked: number): void {
+  const { state, now } = context;
+  if (state.pendingRequests.some(({ operator }) => operator === null)) return;
+  state.pendingRequests.push({
+    operator: null,
+    request: { ask: 'file-apply', id },
+    token: nextRequestToken(context),
+    base: revisionNumber(state.known?.revision),
+    survey: null,
+    checked,
+    sentAt: 0,
+    until: now + coordinatorTimeoutMs(context),
+  });
+}
+
+export function cancelDraftSubmission({ state }: ReconfigContext): void {
+  state.pendingRequests = state.pendingRequests.filter(({ operator }) => operator !== null);
+}
+
+function answerRequest(context: ReconfigContext, { operator }: PendingConfigRequest, answer: OperatorAnswer): void {
+  const submission = context.state.draft?.submission;
+  if (operator !== null) answerOperator(context, operator, answer);
+  else if (submission && !answer.ok) submission.refusal = answer.text;
+}
+
 export function advanceConfigRequests(context: ReconfigContext): void {
   const { state } = context;
   state.pendingRequests = state.pendingRequests.filter((pending) => {
     const answer = advanceRequest(context, pending);
-    if (answer !== null) answerOperator(context, pending.operator, answer);
+    if (answer !== null) answerRequest(context, pending, answer);
     return answer === null;
   });
 }
@@ -66,7 +97,7 @@ export function handleConfigRequestRefusal(
   const pending = state.pendingRequests.find((one) => one.token === token);
   if (pending === undefined) return;
   state.pendingRequests = state.pendingRequests.filter((one) => one !== pending);
-  answerOperator(context, pending.operator, answerFromKnownRevision(context, pending) ?? { ok: false, text });
+  answerRequest(context, pending, answerFromKnownRevision(context, pending) ?? { ok: false, text });
 }
 
 /** Advances one request. Returns the answer for the operator, or null if the request is still pending. */

@@ -193,8 +193,11 @@ function findHealthProblem(
       health: is,
       answers,
       isRestarting,
+      leaving,
     } = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
     if (isRestarting) return `batond on ${node} was restarting`;
+    // A node that was told to stop says nothing about the configuration. A new quorum still needs it (rule F11).
+    if (leaving) continue;
     if (is !== 'alive' || !answers) return `${node} was unreachable with the new configuration`;
     if (!hasLeftPreviousConfig(context, node)) return `${node} did not load the new configuration`;
   }

@@ -14,7 +14,7 @@ import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/voters/quorum.js';
 import { isSwitchingToQuorum, withQuorumSwitch } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
-import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../configured/revision.js';
+import { restartProblems, revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../configured/revision.js';
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
 import { relayedMoves } from '../membership/moves/relayed-move.js';
 import { loadConfigText } from './config-transfer.js';
@@ -35,12 +35,18 @@ export function handleProposeMessage(
   // A restart stays in the cluster state for a moment after the new daemon is ready, and a reload often follows at once.
   if (document.restarts !== undefined && Object.keys(document.restarts).every((node) => isNodeReachable(context, node)))
     return null;
+  // A node that is stopping would not switch, and so could not hand its packages over.
+  if (Object.values(membershipState.peers).some(({ health, standing }) => health === 'alive' && standing?.leaving))
+    return null;
   const number = revisionNumber(state.known?.revision);
   if (message.base !== number)
     return `revision ${number} was applied from ${document.file?.by ?? 'another node'} in the meantime. Review your changes with baton plan, then try again`;
   const reading = loadConfigText(context, message.id, from === env.self.name ? [] : [from]);
   if (reading === null) return null;
-  const { change, problems } = reading;
+  const { change } = reading;
+  // A read-only file does not hold a draft up, because whoever wrote the other nodes' files will replace it too.
+  const check = state.checks[from];
+  const problems = check?.forRestart && check.id === message.id ? restartProblems(reading) : reading.problems;
   if (change === null || problems.length > 0) return `${env.self.name}: ${problems.join('; ')}`;
   const refusal =
     probationBlocker(document) ??

@@ -48,7 +48,8 @@ export interface ValidationRound {
 
 /** An operator's request that has not been answered yet. */
 export interface PendingConfigRequest {
-  operator: number;
+  /** It is null if the request submits this node's draft. */
+  operator: number | null;
   request: ConfigFileRequest;
   token: string;
   /** The number of the newest revision at the time of the request. */
@@ -93,6 +94,28 @@ export interface PackageProbationState {
   movedMs: Ms;
 }
 
+/** What the check of a draft has shown, apart from that no node objects. */
+export interface PassedDraft {
+  /** The number of nodes that made the check. */
+  checked: number;
+  /** Whether running daemons cannot switch to the draft. */
+  needsRestart: boolean;
+  /** Whether it removes a node or changes the quorum, for which the old voters may be unavailable. */
+  changesVoters: boolean;
+}
+
+export interface DraftProgress {
+  /** The time of each peer's last report of the same draft. */
+  reportedAt: Record<string, Ms>;
+  /**
+   * It is present once enough nodes have had the draft, and this node has tried to apply it. `ledAt` is the last time at which
+   * there was a coordinator, and `refusal` is the latest answer.
+   */
+  submission?: { since: Ms; ledAt: Ms; retryAt: Ms; refusal?: string };
+  /** The time at which this node found that the nodes have to restart with the draft instead. */
+  agreedAt: Ms | null;
+}
+
 export interface ReconfigState {
   /** The configuration that this node runs. See `NodeEnvironment.file`. */
   file: RunningConfig;
@@ -118,13 +141,10 @@ export interface ReconfigState {
    * in the cluster state.
    */
   committedAt: Ms | null;
-  /**
-   * It is present while this node reports a draft (rule F9). `reportedAt` holds the time of each peer's last report of
-   * the same draft, and `agreedAt` the time since which enough nodes have it.
-   */
-  draft?: { reportedAt: Record<string, Ms>; agreedAt: Ms | null };
+  /** It is present while this node reports a draft (rule F9). */
+  draft?: DraftProgress;
   /** The check of this node's draft. `runs` holds the daemon run of each node when it was last asked. */
-  draftCheck?: { runs: Record<string, string>; survey: ValidationRound | null; hasPassed: boolean };
+  draftCheck?: { runs: Record<string, string>; survey: ValidationRound | null; passed?: PassedDraft };
   /** Whether this node is in the middle of switching to a new configuration file (the `take-file` action). */
   isTaking: boolean;
   /**

@@ -91,7 +91,6 @@ function localValidationResult(
   { forRestart }: Pick<ValidationRound, 'forRestart'>,
 ): NodeConfigValidation {
   const { problems, warnings, failedChecks, change } = reading;
-  if (forRestart) return { problems: restartProblems(reading), warnings: [] };
   const stranded = Object.values(takeover.nets)
     .filter(({ active }) => active in env.host && change?.goneNics.includes(`${env.self.name}/${active}`))
     .map(
@@ -103,6 +102,8 @@ function localValidationResult(
     if (!peer?.standing || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
     return `a link-local virtual IP needs baton 0.6.0 on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
   });
+  // The warnings about a draft are the reasons why this node can only restart with it.
+  if (forRestart) return { problems: restartProblems(reading), warnings: [...stranded, ...outdated] };
   return { problems: [...problems, ...stranded, ...outdated], warnings, ...(failedChecks && { failedChecks }) };
 }
 

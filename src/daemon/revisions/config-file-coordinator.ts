@@ -78,6 +78,8 @@ export class ConfigFileCoordinator {
   readonly #closing = new AbortController();
   #isUntested: boolean;
   #isTakingFile = false;
+  /** Whether the configuration before the running one had the settings of this node's draft. */
+  #wasDraftActive = false;
   /** Whether a restart would refuse the edited file. It is cached, because each status request asks. */
   #restartVerdict: { text: string; isRefused: Promise<boolean> } | null = null;
 
@@ -336,6 +338,7 @@ export class ConfigFileCoordinator {
     const { text, cluster, shown } = this.#cachedTexts.get(file.id) ?? {};
     const reading = text !== undefined && cluster && shown !== undefined ? { text, cluster, shown } : null;
     if (reading !== null) {
+      this.#wasDraftActive = this.reading.cluster.digest === this.#options.ready.draft?.digest;
       this.cacheText(this.reading.text);
       this.reading = reading;
     }
@@ -349,7 +352,11 @@ export class ConfigFileCoordinator {
   }
 
   async #recordRunning(file: RunningConfig): Promise<void> {
+    const { rejected } = this.#record;
     this.#record = withRunningConfig(this.#record, file, new Date().toISOString());
+    // The cluster may have tried another node's text of the draft, which differs in its comments.
+    if (this.#wasDraftActive && this.#record.rejected !== rejected)
+      this.#record.rejected = this.#options.ready.draft!.id;
     await this.#write();
   }
 
@@ -375,8 +382,15 @@ export class ConfigFileCoordinator {
     await this.#writeAccepted();
     const found = await this.#diskText();
     if (found === null || !shouldOverwriteConfigFile(running) || this.#record.onDisk === running.id) return;
-    const state = classifyConfigFileOnDisk({ ...this.#record, running }, configTextId(found));
-    if (state === 'edited') return;
+    const foundId = configTextId(found);
+    const { draft } = this.#options.ready;
+    // The cluster has applied another node's text of this node's draft, and the comments in this file are to stay.
+    if (foundId !== running.id && foundId === draft?.id && draft.digest === reading.cluster.digest) {
+      this.#record = { ...this.#record, onDisk: foundId, onDiskEquals: running.id };
+      return this.#revisionStore.writeRecord(this.#record);
+    }
+    const state = classifyConfigFileOnDisk({ ...this.#record, running }, foundId);
+    if (state === 'edited' || (state === 'in-force' && foundId !== running.id)) return;
     if (state === 'old') {
       // Those who may read the old file must not learn a credential that the revision adds.
       const addsCredential = listCredentials(reading.cluster).some(({ secret }) => !found.includes(secret));
@@ -384,6 +398,7 @@ export class ConfigFileCoordinator {
       await replaceFile(this.#options.config, text, addsCredential ? { keptBits: 0o700 } : {});
     }
     this.#record = { ...this.#record, onDisk: running.id };
+    delete this.#record.onDiskEquals;
     await this.#revisionStore.writeRecord(this.#record);
     await this.#readAhead();
   }

@@ -3,12 +3,15 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
+import type { ConfigTextId } from '../../core/configured/revision.js';
+import { configTextId } from '../../core/configured/revision-record.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
 /**
  * Rule S28: no node activates a file that was left on its disk if the file names an arbiter that does not exist, or a
  * new interface that a node lacks. Another node's interfaces count if no fault has kept that node from being asked.
+ * Nor does the cluster apply such a file a second time unless an operator asks for that.
  */
 export class RejectedFileInvariant implements Invariant {
   readonly name = 'S28';
@@ -16,6 +19,9 @@ export class RejectedFileInvariant implements Invariant {
   readonly #lab: SimulatorLab;
   /** The nodes on whose disks the scenario's later file was left. */
   readonly #edited = new Set<string>();
+  /** The IDs of the texts that were left there, except those that an operator has asked to apply. */
+  readonly #left = new Set<ConfigTextId>();
+  readonly #revisions = new Set<number>();
 
   constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
@@ -23,11 +29,27 @@ export class RejectedFileInvariant implements Invariant {
   }
 
   faulted(fault: Fault): void {
-    if (fault.fault === 'draft-file') this.#edited.add(fault.node);
+    if (fault.fault !== 'draft-file') return;
+    this.#edited.add(fault.node);
+    this.#left.add(configTextId(this.#lab.network.daemons.get(fault.node)!.files.onDisk));
   }
 
-  stepped(node: string, _input: Input, actions: readonly Action[]): void {
-    if (!this.#edited.has(node) || !actions.some(({ kind }) => kind === 'take-draft')) return;
+  stepped(node: string, input: Input, actions: readonly Action[]): void {
+    if (input.kind === 'operator-asked' && input.request.ask === 'file-apply') this.#left.delete(input.request.id);
+    for (const action of actions) {
+      if (action.kind === 'take-draft' && this.#edited.has(node)) this.#judge(node);
+      if (action.kind !== 'take-file' || action.file.origin?.cause !== 'applied' || !this.#left.has(action.file.id))
+        continue;
+      // Only the first node to activate a revision is judged, because one that was offline follows the others.
+      const { number } = action.file.revision!;
+      if (this.#revisions.has(number)) continue;
+      if (this.#revisions.add(number).size > 1)
+        this.#facts.violated('S28', `the edited file was applied again, as revision ${number}`);
+      this.#judge(node);
+    }
+  }
+
+  #judge(node: string): void {
     const file = this.#lab.clusterOf(node, true);
     const isCalm = this.#facts.calmSince() <= this.#facts.host(node).runsSince;
     const asked = this.#facts.nodes.filter((name) => name === node || (isCalm && this.#isUp(name)));

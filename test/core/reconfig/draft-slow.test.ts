@@ -44,6 +44,87 @@ test('F9: a peer that already runs the file counts, as a daemon of an earlier ve
   expect(it.owner(102)).not.toBeNull();
 });
 
+test.each([
+  ['two nodes without a quorum', TWO, { quorum: 'none' }],
+  ['two nodes with an arbiter', TWO, { quorum: ETCD_QUORUM }],
+  ['three nodes', THREE_NODES, {}],
+])('F9: a rolling restart of %s applies the file, and interrupts nothing', async (_, nodes, cluster) => {
+  const it = await startCluster(nodes, {}, cluster);
+  for (const node of nodes) await it.restartWithDraft(node, 1500);
+  await it.pass(5000);
+  expect([it.owner(102) !== null, it.gaps()]).toEqual([true, []]);
+  for (const node of nodes)
+    expect(await it.status(node)).toMatchObject({ file: { number: 2, state: 'settled' }, alarms: [] });
+});
+
+test('F6: a node that is already stopping when the file is applied does not fail the probation', async () => {
+  const it = await startCluster(THREE_NODES);
+  await it.restartWithDraft('alpha');
+  await it.restartWithDraft('beta', 0);
+  while (!(await it.lab.status('beta'))?.membership?.quorum) await it.pass(10);
+  await it.inflict('stop gamma');
+  await it.pass(15_000);
+  expect((await it.status('alpha')).file).toMatchObject({ number: 2, state: 'settled' });
+});
+
+test('F9: a node that was off catches up with the file', async () => {
+  const it = await startCluster(THREE_NODES);
+  await it.inflict('power-off gamma');
+  for (const node of TWO) await it.restartWithDraft(node);
+  await it.heal('power-off gamma');
+  await it.pass(5000);
+  expect(await it.status('gamma')).toMatchObject({ file: { number: 2, state: 'settled' }, alarms: [] });
+});
+
+test.each([
+  { why: 'is stopped', fault: 'stop gamma', number: 2 },
+  { why: 'loses power', fault: 'power-off gamma', number: 3 },
+])('F6: a node that $why during the probation leaves revision $number active', async ({ fault, number }) => {
+  const it = await startCluster(THREE_NODES);
+  await it.restartWithDraft('alpha');
+  await it.restartWithDraft('beta', 0);
+  while ((await it.lab.status('alpha'))?.file?.state !== 'trial') await it.pass(50);
+  await it.inflict(fault);
+  await it.pass(15_000);
+  expect((await it.status('alpha')).file).toMatchObject({ number, state: 'settled' });
+  if (number === 2) return;
+  // The file was rolled back, so further restarts neither apply it nor restart with it.
+  for (const node of TWO) await it.restartWithDraft(node);
+  await it.pass(12_000);
+  expect([(await it.status('alpha')).file?.number, it.owner(102)]).toEqual([3, null]);
+});
+
+test.each([
+  { why: 'ends within five minutes', forMs: 20_000, isApplied: true },
+  { why: 'lasts longer', forMs: 310_000, isApplied: false },
+])('F9: a refusal that $why is shown, and no restart overrides it', async ({ forMs, isApplied }) => {
+  const it = await startCluster(TWO, {}, { quorum: ETCD_QUORUM });
+  expect((await it.do('alpha', 'cluster halt --keep-packages')).code).toBe(0);
+  for (const node of TWO) await it.restartWithDraft(node);
+  await it.pass(forMs);
+  const { alarms } = await it.status('alpha');
+  expect([it.owner(102), alarms.find(({ what }) => what === 'file-rejected')?.text]).toEqual([
+    null,
+    expect.stringContaining('maintenance mode'),
+  ]);
+  await it.do('alpha', 'cluster run');
+  await it.pass(5000);
+  expect(it.owner(102) !== null).toBe(isApplied);
+});
+
+test.each([
+  { why: 'the others are gone, so that there is no coordinator', faults: ['power-off gamma', 'power-off delta'] },
+  // The cluster has no arbiter. In a cluster without any fault, invariant S25 would object to the joint restart.
+  { why: 'the coordinator refuses to remove half of the voters', faults: ['arbiter-off'] },
+])('F9: two of four nodes restart with a file that lists only them, if $why', async ({ faults }) => {
+  const pair = { nodes: nodesConfig(TWO), quorum: 'none', packages: { web: packageConfig(TWO, 100, 102) } };
+  const it = await startCluster([...THREE_NODES, 'delta'], pair);
+  for (const fault of faults) await it.inflict(fault);
+  for (const node of TWO) await it.restartWithDraft(node);
+  await it.pass(15_000);
+  for (const node of TWO) expect((await it.status(node)).peers).toHaveLength(1);
+});
+
 const ABSENT_ARBITER = { quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.8:2379'] } } } };
 const withMissingNic = (nodes: string[], node: string) => ({
   nodes: { ...nodesConfig(nodes), ...nodesConfig([node], { standby: ['eth7'] }) },

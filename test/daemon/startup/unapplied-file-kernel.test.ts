@@ -1,5 +1,6 @@
 /** Restarts real daemons with configuration files that were never applied (rules F8, F9 and F15). */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
@@ -99,6 +100,47 @@ test.skipIf(reason)(
     await lab.injectFault({ fault: 'kill', node: 'beta' });
     expect(await lab.runCommand('alpha', ['apply', '--local'])).toMatchObject({ code: 0 });
     await waitUntil('alpha runs the draft', () => runsDraft('alpha').catch(() => false));
+  },
+);
+
+test.skipIf(reason)(
+  `F9: restarts apply files that differ in their comments, and try a file that fails only once ${reason ?? ''}`,
+  { tags: 'release', timeout: 240_000 },
+  async () => {
+    const { lab, path, restart, isMember } = await startCluster();
+    const original = parse(readFileSync(path('alpha'), 'utf8')) as object;
+    const deploy = async (resource: object, settings = {}): Promise<void> => {
+      const web = { nodes: NODES, ...settings, resources: [{ address: '10.77.0.100', net: 'public' }, resource] };
+      for (const node of NODES) {
+        const { key } = parse(readFileSync(path(node), 'utf8')) as { key: string };
+        writeFileSync(path(node), `${stringify({ ...original, key, packages: { web } })}# Written for ${node}.\n`);
+        await restart(node);
+      }
+    };
+    const settlesAt = async (number: number): Promise<void> => {
+      for (const node of NODES)
+        await waitUntil(`${node} has settled at revision ${number}`, async () => {
+          const file = (await lab.status(node).catch(() => null))?.file;
+          return file?.number === number && file.state === 'settled';
+        });
+    };
+    await deploy({ address: '10.77.0.101', net: 'public' });
+    await settlesAt(2);
+    for (const node of NODES) {
+      await isMember(node, false);
+      await restart(node);
+      await isMember(node, false);
+      expect((await lab.runCommand(node, ['status', '--json'])).stdout).not.toContain('diskFile');
+      expect(readFileSync(path(node), 'utf8')).toContain(`Written for ${node}.`);
+    }
+
+    await deploy({ service: ['/bin/false'] }, { exclusive: false });
+    await settlesAt(4);
+    await deploy({ service: ['/bin/false'] }, { exclusive: false });
+    for (const node of NODES) await isMember(node, true);
+    // A second attempt would begin as soon as the nodes have checked the file.
+    await sleep(8000);
+    await settlesAt(4);
   },
 );
 

@@ -52,14 +52,14 @@ export const CONFIGURATION_ALARMS = {
     title: 'Edited configuration file rejected',
     news: ['{node} rejected its edited configuration file', '{node} no longer has a rejected configuration file'],
     meaning:
-      'When batond started, it found an edited file that fails the checks of hosts and arbiter that `baton apply` makes. The active configuration stays.',
+      'When batond started, it found an edited file that fails the checks of hosts and arbiter that `baton apply` makes, or that the cluster keeps refusing to apply. The active configuration stays.',
     effect: 'Clients are not affected. The settings in the file are not in force.',
     action:
       'Fix the problem that the alarm names. Then run `baton apply` or, for a change that needs a restart, restart batond. To discard the edits, replace the file with the output of `baton file show`.',
     page: 'docs/operating/changing-configuration.md',
     text: ({ problems }) =>
       advised(
-        `the edited configuration file on this node does not become active, because it failed its checks (${problems.join('; ')})`,
+        `the edited configuration file on this node does not become active, because it was refused (${problems.join('; ')})`,
         'Fix that and run baton apply, or restore the file from the output of baton file show',
       ),
   },
