@@ -8,10 +8,11 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { hasTool } from '../../packaging/tools.js';
 import type { Diagnosis } from '../../src/cli/doctor/diagnosis.js';
 import { asRoot } from '../drivers/linux/inside.js';
-import { EXPECTED_FAILOVERS, FailoverSite } from '../platforms/failovers.js';
+import { clusterFile, EXPECTED_FAILOVERS, FailoverSite } from '../platforms/failovers.js';
 import { PodmanPlatform } from '../platforms/podman.js';
 
 const hasTools = ['podman', 'runc', 'mmdebstrap', 'micromamba'].every((tool) => hasTool(tool));
@@ -36,6 +37,20 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
     });
     expect(seen).toMatchObject(EXPECTED_FAILOVERS);
     expect(seen.move.answered).toBeGreaterThan(1000);
+  });
+
+  test('F9: a new file and a restart of each container add an address, and interrupt no other', async () => {
+    const text = clusterFile('/etc/baton/cluster.key').replace('}]', '}, { address: 10.77.0.101, net: public }]');
+    const deploy = (node: string): Promise<string> => {
+      podman.writeClusterFile(node, text);
+      return podman.compose(node, 'restart');
+    };
+    expect(await site.lostDuringRollout(deploy, '10.77.0.101'), await podman.logs()).toBe(0);
+  });
+
+  test('the manual shows the Compose file that is tested', () => {
+    const [, shown] = /```yaml other\n(.*?)```/s.exec(readFileSync('docs/getting-started/containers.md', 'utf8'))!;
+    expect(parse(shown!)).toEqual(parse(readFileSync('docs/samples/container/compose.yml', 'utf8')));
   });
 
   test('baton doctor accepts the Node.js and the capabilities, and leaves only the sysctls to the host', async () => {

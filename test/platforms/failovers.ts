@@ -118,6 +118,21 @@ export class FailoverSite {
     };
   }
 
+  /** Runs `work` for each node in turn, and returns the number of pings that are lost until `address` answers too. */
+  async lostDuringRollout(work: (node: string) => Promise<unknown>, address: string): Promise<number | undefined> {
+    const pings = await this.#probe('ping', ADDRESS);
+    await sleep(200);
+    for (const node of NODES) {
+      await work(node);
+      await waitUntil(`${node} has a lease`, () => this.#hasLease(node), PATIENCE);
+    }
+    for (const node of NODES) await this.#untilHealthy(node);
+    this.#lan.run('ping', '-c1', '-w5', address);
+    await sleep(AFTER_MOVE_MS);
+    await pings.stop();
+    return pings.probes(0)[0]!.lost;
+  }
+
   /** The platform must have ended its nodes. */
   async remove(): Promise<void> {
     await Promise.all(this.#probers.map((prober) => prober.stop()));
@@ -141,6 +156,11 @@ export class FailoverSite {
     );
     this.#probers.push(prober);
     return prober;
+  }
+
+  async #hasLease(node: string): Promise<boolean> {
+    const { code, stdout } = await this.#platform.baton(node, 'status', '--json');
+    return code === 0 && (JSON.parse(stdout) as { lease: { leftMs: number | null } }).lease.leftMs !== null;
   }
 
   async #untilHealthy(node: string): Promise<void> {

@@ -1,12 +1,13 @@
-/** Builds the sample image and runs the sample Compose file in Podman, with storage in a folder of its own. */
+/** Builds the sample image and runs the sample Compose file with Podman as the engine, with storage in a folder of its own. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toolOutput } from '../../drivers/host-tool.js';
 import type { CommandResult } from '../../drivers/lab.js';
-import { runUnchecked } from '../../drivers/namespaces/shell.js';
+import { BackgroundProcess, runUnchecked } from '../../drivers/namespaces/shell.js';
 import { buildDeb, minimalDebianRoot } from '../deb/root.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { waitUntil } from '../kit/wait.js';
 import { fetchDebianPackages } from '../vm/kernel.js';
 import { clusterFile, type Platform } from './failovers.js';
 
@@ -49,15 +50,23 @@ export class PodmanPlatform implements Platform {
     const home = join(this.#folder, node);
     if (this.#started.has(node)) return void (await runOrThrow(this.#podmanOf(node), ['start', containerOf(node)]));
     this.#started.add(node);
-    for (const path of ['etc/baton', 'var/lib/baton']) mkdirSync(join(home, path), { recursive: true });
-    writeFileSync(join(home, 'etc/baton/cluster.yaml'), clusterFile('/etc/baton/cluster.key'));
-    writeFileSync(join(home, 'etc/baton/cluster.key'), 'ba'.repeat(32), { mode: 0o600 });
-    // Only the host's side of the volumes differs from the sample.
-    const compose = readFileSync(join(SAMPLE, 'compose.yml'), 'utf8').replaceAll('- /', `- ${home}/`);
-    writeFileSync(join(home, 'compose.yml'), compose);
+    mkdirSync(home, { recursive: true });
+    this.writeClusterFile(node, clusterFile('/etc/baton/cluster.key'));
+    writeFileSync(join(home, 'cluster.key'), `${'ba'.repeat(32)}\n`, { mode: 0o600 });
+    cpSync(join(SAMPLE, 'compose.yml'), join(home, 'compose.yml'));
+    const ulimits = { nofile: { soft: 1024, hard: 4096 }, nproc: 4096 };
+    const ofHost = { ulimits, cgroup_parent: `/${this.#group}`, logging: { driver: 'k8s-file' }, pull_policy: 'never' };
+    writeFileSync(join(home, 'compose.override.yml'), JSON.stringify({ services: { baton: ofHost } }));
     const asNode = `nsenter --net=/run/netns/${namespace} unshare --uts sh -c 'hostname ${node}; exec podman "$@"' -`;
     writeFileSync(this.#podmanOf(node), `#!/bin/sh\nexec ${asNode} ${this.#options.join(' ')} "$@"\n`, { mode: 0o755 });
-    await this.compose(node, 'up', '-d', '--no-build');
+    await this.compose(node, 'up', '-d');
+  }
+
+  /** Replaces the file with a new one, as configuration management does. */
+  writeClusterFile(node: string, text: string): void {
+    const path = join(this.#folder, node, 'cluster.yaml');
+    rmSync(path, { force: true });
+    writeFileSync(path, text, { mode: 0o644 });
   }
 
   async powerOff(node: string): Promise<void> {
@@ -68,18 +77,21 @@ export class PodmanPlatform implements Platform {
     return runUnchecked(this.#podmanOf(node), ['exec', containerOf(node), 'baton', ...args]);
   }
 
-  /** Debian 12's podman-compose cannot use the host's network, so this is Debian 13's. */
-  compose(node: string, ...args: string[]): Promise<string> {
-    const program = join(fetchDebianPackages(['podman-compose'], 'trixie'), 'usr/lib/python3/dist-packages');
-    const runOptions = [...LIMITS, '--pull=never', '--log-driver=k8s-file', `--cgroup-parent=/${this.#group}`];
-    return runOrThrow('/usr/bin/python3', [
-      join(program, 'podman_compose.py'),
-      `--file=${join(this.#folder, node, 'compose.yml')}`,
-      `--podman-path=${this.#podmanOf(node)}`,
-      `--podman-run-args=${runOptions.join(' ')}`,
-      '--in-pod=false',
-      ...args,
-    ]);
+  /** Runs Debian 13's Docker Compose, against a Podman service that runs in the node's namespaces for this command. */
+  async compose(node: string, ...args: string[]): Promise<string> {
+    const program = join(
+      fetchDebianPackages(['docker-compose'], 'trixie'),
+      'usr/libexec/docker/cli-plugins/docker-compose',
+    );
+    const [home, socket] = [join(this.#folder, node), join(this.#folder, node, 'socket')];
+    rmSync(socket, { force: true });
+    const service = new BackgroundProcess(this.#podmanOf(node), ['system', 'service', '--time=0', `unix://${socket}`]);
+    try {
+      await waitUntil("Podman's service listens", () => existsSync(socket));
+      return await runOrThrow('env', [`DOCKER_HOST=unix://${socket}`, program, `--project-directory=${home}`, ...args]);
+    } finally {
+      process.kill(service.pid!, 'SIGKILL');
+    }
   }
 
   async logs(): Promise<string> {
@@ -113,4 +125,4 @@ export class PodmanPlatform implements Platform {
 }
 
 /** Compose names a container after the folder of its file. */
-const containerOf = (node: string): string => `${node}_baton_1`;
+const containerOf = (node: string): string => `${node}-baton-1`;
