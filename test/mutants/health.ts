@@ -147,7 +147,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
         replace: 'agreeing.length + 2 < draft.needed',
       },
     ],
-    caughtBy: ['L1', 'L3'],
+    caughtBy: ['S28'],
     aim: 'lone-draft',
     seed: 1,
   },
