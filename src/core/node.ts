@@ -21,11 +21,12 @@ import {
   type ServiceFacts,
 } from './reporting/availability.js';
 import { currentReports, observePackage } from './placement/reporting/observation.js';
-import * as change from './reconfig/change.js';
+import * as reconfig from './reconfig/change.js';
 import type { Cluster, ClusterNode, Package } from '../config/cluster.js';
 import type { PathTableStatus } from './reporting/link-status.js';
 import { hasLostDefaultRoute } from './health/routes/default-route.js';
 import { isProbablyCutOff } from './health/targets/reach.js';
+import { healthPort } from './health/membership-port.js';
 import * as health from './health/monitor.js';
 import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js';
 import type { Input, Ms, NicObservation } from './input.js';
@@ -37,7 +38,7 @@ import { isNetStranded } from './membership/peers/stranded-nets.js';
 import { packageChecksStatus } from './placement/candidates/check-results.js';
 import { clientNetsByPackage } from './configured/client-nets.js';
 import { packagePrioritiesStatus } from './placement/candidates/priorities.js';
-import * as packages from './placement/packages.js';
+import * as placement from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
 import * as takeover from './takeover/takeover.js';
 import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
@@ -71,16 +72,17 @@ export interface NodeState {
   health: health.HealthState;
   membership: membership.MembershipState;
   reachability: reachability.ReachabilityState;
-  packages: packages.PackagesState;
+  /** The state of the placement stage. Recordings store it under this name. */
+  packages: placement.PackagesState;
   takeover: takeover.TakeoverState;
-  change: change.ReconfigState;
+  /** The state of the reconfig stage. Recordings store it under this name. */
+  change: reconfig.ReconfigState;
   /** The local state of each package. See `NodeEnvironment.jobs`. */
   jobs: Record<string, LocalPackageState>;
 }
 
 type StageContext<State> = Omit<takeover.TakeoverStageContext, 'state'> &
-  Pick<NodeState, 'takeover'> &
-  Pick<membership.MembershipInputContext, 'coordinatorWork'> & { state: State };
+  Pick<NodeState, 'takeover'> & { state: State };
 
 export class Node {
   readonly state: NodeState;
@@ -120,9 +122,9 @@ export class Node {
       health: health.initialState(this.#env, now),
       membership: membership.initialState(this.#env, now),
       reachability: reachability.initialState(this.#env, now),
-      packages: packages.initialState(this.#env, now),
+      packages: placement.initialState(this.#env, now),
       takeover: takeover.initialState(this.#env, now),
-      change: change.initialState(this.#env.file, now),
+      change: reconfig.initialState(this.#env.file, now),
       jobs,
     };
   }
@@ -202,44 +204,50 @@ export class Node {
   }
 
   step(now: Ms, input: Input): Action[] {
-    const actions: Action[] = [];
+    const { state } = this;
+    const out: Action[] = [];
+    this.#observeHost(now, input, out);
+    if (!reachability.isProbeResult(input)) health.handleInput(this.#context(state.health, now, out), input);
+    this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, out);
+    if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(out);
+    const hasEvaluated = membership.handleInput(this.#membershipContext(now, out), input);
+    reachability.handleInput(this.#context(state.reachability, now, out), input);
+    placement.handleInput(this.#context(state.packages, now, out, hasEvaluated), input);
+    takeover.handleInput(this.#context(state.takeover, now, out, hasEvaluated), input);
+    reconfig.handleInput(this.#context(state.change, now, out), input);
+    return this.#finishActions(now, out);
+  }
+
+  /** Records what the input says about this host and this daemon, and forgets the previous step's heartbeats. */
+  #observeHost(now: Ms, input: Input, out: Action[]): void {
     this.#trackMovingNics(input);
     if (input.kind === 'started') {
-      const entry = {
-        at: now,
-        event: 'node-started',
-        cause: 'started',
-        evidence: { incarnation: this.#env.incarnation },
-      } as const;
-      actions.push({ kind: 'journal', entry });
+      const evidence = { incarnation: this.#env.incarnation };
+      out.push({ kind: 'journal', entry: { at: now, event: 'node-started', cause: 'started', evidence } });
     } else if (input.kind === 'host-observed') {
       for (const missing of input.missing) delete this.state.host[missing];
       for (const observed of input.nics) this.state.host[observed.nic] = observed;
     } else if (input.kind === 'file-taken') {
-      this.#applyConfig(now, input, actions);
+      this.#applyConfig(now, input, out);
     } else if (input.kind === 'stalled') {
-      actions.push({
-        kind: 'journal',
-        entry: { at: now, event: 'stalled', cause: 'own-stall', evidence: { forMs: input.forMs } },
-      });
+      const evidence = { forMs: input.forMs };
+      out.push({ kind: 'journal', entry: { at: now, event: 'stalled', cause: 'own-stall', evidence } });
     }
-    const { state } = this;
     // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
     if (this.#env.heard.length > 0) this.#env.heard.length = 0;
     if (this.#env.mail.length > 0) this.#env.mail.length = 0;
-    if (reachability.isProbeResult(input))
-      reachability.recordProbeResult(this.#context(state.reachability, now, actions), input);
-    else health.handleInput(this.#context(state.health, now, actions), input);
-    this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, actions);
-    if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(actions);
-    const membershipEvaluated = membership.handleInput(this.#context(state.membership, now, actions), input);
-    reachability.handleInput(this.#context(state.reachability, now, actions), input);
-    packages.handleInput(this.#context(state.packages, now, actions, membershipEvaluated), input);
-    takeover.handleInput(this.#context(state.takeover, now, actions, membershipEvaluated), input);
-    change.handleInput(this.#context(state.change, now, actions), input);
+  }
+
+  #finishActions(now: Ms, actions: Action[]): Action[] {
     if (actions.length === 0) return actions;
     this.#announceDeparture(now, actions);
     return this.#dropUnsafeSends(actions);
+  }
+
+  #membershipContext(now: Ms, out: Action[]): membership.MembershipInputContext {
+    const env = this.#env;
+    const port = healthPort(env, this.state.health);
+    return { env, state: this.state.membership, now, out, health: port, coordinatorWork: this.#coordinatorWork };
   }
 
   /** Returns the context of the stage that owns `state`. The stage's own context type hides the later stages from it. */
@@ -256,22 +264,23 @@ export class Node {
       packages,
       takeover,
       membershipEvaluated,
-      coordinatorWork: this.#coordinatorWork,
     };
   }
 
   readonly #coordinatorWork = (now: Ms): membership.CoordinatorWork =>
-    change.hasOpenRequest(this.state.change)
+    reconfig.hasOpenRequest(this.state.change)
       ? 'pending'
-      : packages.coordinatorWork(this.#env, this.state.packages, now);
+      : placement.coordinatorWork(this.#env, this.state.packages, now);
 
   /**
-   * Records an input that is part of a batch (`batching.ts`), or returns false for any other input. The evaluation
-   * follows with the end of the batch or with the next heartbeat. No deadline is postponed, so a lease still ends on time.
+   * Records the result of a probe, or an input that is part of a batch (`batching.ts`). Returns true if the evaluation can
+   * follow with the end of the batch or with the next heartbeat. No deadline is postponed, so a lease still ends on time.
    */
   #recordWithoutEvaluating(now: Ms, input: Input, out: Action[]): boolean {
     const { state } = this;
     const env = this.#env;
+    if (reachability.isProbeResult(input))
+      reachability.recordProbeResult(this.#context(state.reachability, now, out), input);
     if ('hasMore' in input) {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
@@ -284,7 +293,7 @@ export class Node {
     // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.
     const { node = '', parts = [] } = env.heard[0] ?? {};
     if (parts.every(({ kind }) => kind === PART_KIND.prerequisites)) {
-      packages.exchangePackagePrerequisites(this.#context(state.packages, now, out), input);
+      placement.exchangePackagePrerequisites(this.#context(state.packages, now, out), input);
       return true;
     }
     return (
@@ -303,9 +312,9 @@ export class Node {
     this.#env = env;
     health.applyConfig(this.#context(state.health, now, out), before);
     takeover.applyConfig(this.#context(state.takeover, now, out), before);
-    membership.applyConfig(this.#context(state.membership, now, out), state.health, before);
+    membership.applyConfig(this.#context(state.membership, now, out), healthPort(env, state.health), before);
     reachability.applyConfig(this.#context(state.reachability, now, out), before);
-    packages.applyConfig(env, state.packages, before);
+    placement.applyConfig(env, state.packages, before);
   }
 
   /**
@@ -353,9 +362,9 @@ export class Node {
       health.deadline(this.#env, this.state.health),
       membership.deadline(this.#env, this.state.membership),
       reachability.deadline(this.state.reachability),
-      packages.deadline(this.#env, this.state.packages),
+      placement.deadline(this.#env, this.state.packages),
       takeover.deadline(this.#env, this.state.takeover),
-      change.deadline(this.state.change),
+      reconfig.deadline(this.state.change),
     );
   }
 
@@ -368,9 +377,9 @@ export class Node {
     const { state } = this;
     const healthStatus = health.status(this.#env, state.health, now);
     const membershipStatus = membership.status(this.#env, state.membership, now);
-    const run = packages.status(this.#context(state.packages, now, []));
+    const run = placement.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#env, state.takeover, now, membership.clusterState(state.membership));
-    const changed = change.status(this.#env, state.change, state.membership);
+    const changed = reconfig.status(this.#env, state.change, state.membership);
     const portsByPackage = reachability.portsByPackage(this.#env, state.reachability);
     const avoided = [...run.avoided, ...healthStatus.avoided, ...moved.avoided];
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];

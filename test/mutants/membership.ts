@@ -297,8 +297,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/without-quorum/solo.ts',
-        find: '  if (!isAliveWithoutHeartbeats(env, health, name, now) || ',
-        replace: "  if (!isAliveWithoutHeartbeats(env, health, name, now) || name !== '' || ",
+        find: '  if (!health.isAliveWithoutHeartbeats(name, now) || ',
+        replace: "  if (!health.isAliveWithoutHeartbeats(name, now) || name !== '' || ",
       },
     ],
     caughtBy: ['S1'],

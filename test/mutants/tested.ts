@@ -38,8 +38,8 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     edits: [
       {
         file: 'src/core/membership/without-quorum/last-node.ts',
-        find: 'hasTargetRepliedSince(health, lostAt)',
-        replace: 'hasTargetRepliedSince(health, heardAt)',
+        find: 'health.hasTargetRepliedSince(lostAt)',
+        replace: 'health.hasTargetRepliedSince(heardAt)',
       },
     ],
     test: {

@@ -5,7 +5,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { isDeepEqual } from '../base/equality.js';
 import { retainEntries } from '../configured/removed-names.js';
-import type { HealthState } from '../health/state.js';
+import type { HealthPort } from '../health/membership-port.js';
 import { runsRevision } from '../configured/revision.js';
 import type { NodeEnvironment } from '../environment.js';
 import { initialArbiterState } from './arbiter/arbiter.js';
@@ -20,7 +20,7 @@ import { clearAlarm } from '../reporting/journal.js';
  * Migrates the membership state from the old configuration `before` to the new one, which is already in
  * `context.env`.
  */
-export function applyConfig(context: MembershipContext, health: HealthState, before: Cluster): void {
+export function applyConfig(context: MembershipContext, health: HealthPort, before: Cluster): void {
   const { env, state, now } = context;
   if (state.kind === 'off') return;
   state.now = now;

@@ -21,8 +21,7 @@ import {
   isMembershipMessagePart,
   type MembershipMessage,
 } from '../wire/membership-message.js';
-import { isLaterClone, sendToPeer } from '../health/monitor.js';
-import type { HealthState } from '../health/state.js';
+import type { HealthPort } from '../health/membership-port.js';
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
 import { PROVIDER_RUN_PREFIX } from '../io/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../io/relay.js';
@@ -213,7 +212,7 @@ export function initialState(env: NodeEnvironment, now: Ms): MembershipState {
 }
 
 export interface MembershipInputContext extends MembershipContext {
-  readonly health: HealthState;
+  readonly health: HealthPort;
   /** Reports what the later stages are doing for the coordinator. Without it, they count as busy. */
   readonly coordinatorWork?: (now: Ms) => CoordinatorWork;
 }
@@ -298,7 +297,7 @@ function handleStarted(context: MembershipContext, input: Extract<Input, { kind:
 }
 
 /** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
-function requestRestartGrace(context: MembershipContext, health: HealthState): boolean {
+function requestRestartGrace(context: MembershipContext, health: HealthPort): boolean {
   const { env, state, now, out } = context;
   if (state.unleased === 'on') return false;
   if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(env, state))
@@ -306,7 +305,7 @@ function requestRestartGrace(context: MembershipContext, health: HealthState): b
   state.restart = { until: null };
   publishHeartbeatHeader(context, health);
   if (state.election.role !== 'coordinator' && state.coordinator !== null)
-    sendToPeer(env, health, now, state.coordinator, [], out);
+    health.sendToPeer(now, state.coordinator, [], out);
   return true;
 }
 
@@ -374,7 +373,7 @@ function hasReleasedPackage(env: NodeEnvironment, state: MembershipState): boole
  * Returns whether this node is the coordinator and a peer's health has changed. That needs immediate handling, because
  * a lost node's lease may already have ended, which frees its packages to move (rule C6b).
  */
-function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { state } = context;
   return state.election.role === 'coordinator' && !isPeerHealthUnchanged(context, health);
 }
@@ -390,7 +389,7 @@ function reconcile(context: MembershipInputContext, input: Input): void {
   if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
   // Decide that a peer is silent only on a timer wake-up, when all queued messages have been processed.
   const mayJudgeSilence = input.kind === 'woke';
-  const mustNotLead = isLaterClone(health) || env.file.leftWith !== undefined || health.isRolledBack === true;
+  const mustNotLead = health.isLaterClone() || env.file.leftWith !== undefined || health.isRolledBack;
   if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
   updateIsolation(context, health);
   if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
@@ -617,7 +616,7 @@ export function isStillNeededByPeers(env: NodeEnvironment, state: MembershipStat
 export function forceStartCluster(
   env: NodeEnvironment,
   state: MembershipState,
-  health: HealthState,
+  health: HealthPort,
   now: Ms,
   { dryRun, unixMs }: { dryRun: boolean; unixMs: number | undefined },
   out: Action[],

@@ -2,6 +2,7 @@
  * The entry point of the takeover stage, which `node.ts` calls. The stage moves addresses between this node's NICs
  * (interface failover) and between nodes (package failover).
  */
+import { healthPort } from '../health/membership-port.js';
 import { publishHeartbeatHeader } from '../membership/peers/heartbeat-header.js';
 import { mayPeerServeUnleased } from '../membership/without-quorum/last-node.js';
 import { setStrandedNets } from '../membership/peers/stranded-nets.js';
@@ -112,7 +113,7 @@ function reportStrandedNets({ env, state, now, health, membership }: TakeoverSta
         : withholdsAddressAfterLinkLoss({ env, state, now }, net);
     if (isStranded) stranded.push(index);
   }
-  setStrandedNets({ env, state: membership, now }, health, stranded);
+  setStrandedNets({ env, state: membership, now }, healthPort(env, health), stranded);
 }
 
 function handleInputForPathTests(stage: TakeoverStageContext, input: Input): void {
@@ -143,7 +144,7 @@ function handleInputForProviders(
  */
 function reportPackagesToPeers({ env, state, now, health, membership, out }: TakeoverStageContext): void {
   delete state.floating.hasUnreportedChange;
-  publishHeartbeatHeader({ env, state: membership, now }, health);
+  publishHeartbeatHeader({ env, state: membership, now }, healthPort(env, health));
   for (const { name } of env.cluster.nodes)
     if (name !== env.self.name && peerInfo(health, name).health === 'alive')
       sendToPeer(env, health, now, name, [], out);

@@ -20,7 +20,7 @@ import type { DurableRecord } from '../../../src/core/membership/state.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
-import type { FakeHealth } from './fake-health.js';
+import { FakeHealth } from './fake-health.js';
 import { makeArenaCluster, type ClusterMode } from './arena.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
@@ -123,18 +123,12 @@ export class MembershipBench {
       jobs: {},
     };
     for (const each of packages) this.job(each, false);
-    this.health = {
-      peers: {},
-      words: [],
-      spokeAt: {},
-      reaches: null,
-      send: (setTime, parts) => {
-        for (const part of parts) {
-          const message = part.kind === PART_KIND.standing ? null : decodeMembershipMessage(part, packages);
-          if (message !== null) this.sentMessages.push({ to: setTime, message });
-        }
-      },
-    };
+    this.health = new FakeHealth((setTime, parts) => {
+      for (const part of parts) {
+        const message = part.kind === PART_KIND.standing ? null : decodeMembershipMessage(part, packages);
+        if (message !== null) this.sentMessages.push({ to: setTime, message });
+      }
+    });
     this.state = member.initialState(this.env, this.now);
     const full = {
       storageId: STORAGE_IDS[name]!,
@@ -149,7 +143,7 @@ export class MembershipBench {
 
   handleInput(input: Input): void {
     const out: Action[] = [];
-    member.handleInput({ env: this.env, state: this.state, now: this.now, health: this.health as never, out }, input);
+    member.handleInput({ env: this.env, state: this.state, now: this.now, health: this.health, out }, input);
     this.env.heard.length = 0;
     this.actions.push(...out);
     for (const action of out) if (action.kind === 'journal') this.journal.push(action.entry);

@@ -1,14 +1,14 @@
 /**
- * Replaces the health stage in membership tests. Heartbeats travel over the simulated network, and a peer's health
+ * Stands in for the health stage in membership tests. Heartbeats travel over the simulated network, and a peer's health
  * depends only on how long it has been silent.
  */
-import type { Action } from '../../../src/core/action.js';
-import type { HeartbeatPart } from '../../../src/core/wire/part.js';
-import type { NodePresence } from '../../../src/core/wire/poll-content.js';
+import type { HealthPort } from '../../../src/core/health/membership-port.js';
+import type { PeerView } from '../../../src/core/health/monitor.js';
 import type { ClientReachability } from '../../../src/core/health/targets/reach.js';
 import type { Ms } from '../../../src/core/input.js';
 import type { PeerHealth } from '../../../src/core/status.js';
-import type { NodeEnvironment } from '../../../src/core/environment.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import type { NodePresence } from '../../../src/core/wire/poll-content.js';
 
 export interface FakePeer {
   health: PeerHealth | 'unheard';
@@ -18,92 +18,62 @@ export interface FakePeer {
   otherFileAt?: Ms;
 }
 
-export interface FakeHealth {
-  peers: Record<string, FakePeer>;
-  words: readonly HeartbeatPart[];
-  spokeAt: Record<string, Ms>;
-  reaches: boolean | null;
+const UNHEARD = {
+  health: 'unheard',
+  since: 0,
+  heardAt: -1e15,
+  otherFileAt: -1e15,
+  incarnation: '',
+  left: false,
+} as const;
+
+export class FakeHealth implements HealthPort {
+  peers: Record<string, FakePeer> = {};
+  words: readonly HeartbeatPart[] = [];
+  spokeAt: Record<string, Ms> = {};
+  reaches: boolean | null = null;
   /** The time of the latest reply from a ping target. */
-  targetRepliedAt?: Ms;
+  targetRepliedAt = -Infinity;
   /** Whether poll frames from the other nodes arrive. */
-  frames?: boolean;
+  frames = false;
   presence?: NodePresence;
-  /** How well any node reaches the clients. The default is `'well'`. */
-  reach?: ClientReachability;
-  send(to: string, parts: readonly HeartbeatPart[]): void;
-}
+  /** How well any node reaches the clients. */
+  reach: ClientReachability = 'well';
+  readonly isRolledBack = false;
+  readonly missingRoutes = undefined;
+  send: (to: string, parts: readonly HeartbeatPart[]) => void;
 
-export function sendToPeer(
-  _env: NodeEnvironment,
-  state: FakeHealth,
-  now: Ms,
-  node: string,
-  parts: readonly HeartbeatPart[],
-  _out: Action[],
-): void {
-  state.spokeAt[node] = now;
-  state.send(node, [...state.words, ...parts]);
-}
+  constructor(send: FakeHealth['send']) {
+    this.send = send;
+  }
 
-export function reachesPingTarget(_env: NodeEnvironment, state: FakeHealth): boolean | null {
-  return state.reaches;
-}
+  sendToPeer(now: Ms, node: string, parts: readonly HeartbeatPart[]): void {
+    this.spokeAt[node] = now;
+    this.send(node, [...this.words, ...parts]);
+  }
 
-export function hasTargetRepliedSince(state: FakeHealth, since: Ms): boolean {
-  return (state.targetRepliedAt ?? -Infinity) > since;
-}
+  setRecurringParts(parts: readonly HeartbeatPart[]): void {
+    this.words = parts;
+  }
 
-export function clientLinkSince(): number {
-  return -Infinity;
-}
+  setOwnPresence(presence: NodePresence): void {
+    this.presence = presence;
+  }
 
-export function hasLinkTowardTargets(): boolean {
-  return true;
-}
-
-/** Returns whether poll frames arrive from a peer whose heartbeats are missing. */
-export function isAliveWithoutHeartbeats(_env: NodeEnvironment, state: FakeHealth, node: string): boolean {
-  return state.frames === true && state.peers[node]?.health !== 'alive';
-}
-
-export function clientAccess(): 'unproven' {
-  return 'unproven';
-}
-
-export function peerReachesNoTarget(): boolean {
-  return false;
-}
-
-/** The poll frames of these tests are those of a peer that reports nothing about itself. */
-export function peerPresence(): NodePresence {
-  return { isNewcomer: false, isServing: false };
-}
-
-export function setOwnPresence(state: FakeHealth, presence: NodePresence): void {
-  state.presence = presence;
-}
-
-export function clientReachability(_env: NodeEnvironment, state: FakeHealth): ClientReachability {
-  return state.reach ?? 'well';
-}
-
-export function setRecurringParts(state: FakeHealth, parts: readonly HeartbeatPart[]): void {
-  state.words = parts;
-}
-
-export function peerInfo(state: FakeHealth, node: string): Required<FakePeer> {
-  const unheard = {
-    health: 'unheard',
-    since: 0,
-    heardAt: -1e15,
-    otherFileAt: -1e15,
-    incarnation: '',
-    left: false,
-  } as const;
-  return { ...unheard, ...state.peers[node] };
-}
-
-/** Always returns false, because simulated machines are never cloned. */
-export function isLaterClone(): boolean {
-  return false;
+  peerInfo = (node: string): PeerView => ({ ...UNHEARD, ...this.peers[node] });
+  /** The poll frames of these tests are those of a peer that reports nothing about itself. */
+  peerPresence = () => ({ isNewcomer: false, isServing: false });
+  isAliveWithoutHeartbeats = (node: string) => this.frames && this.peers[node]?.health !== 'alive';
+  peerReachesNoTarget = () => false;
+  clientReachability = () => this.reach;
+  checkResultOnNode = () => null;
+  isLaterClone = () => false;
+  reachesPingTarget = () => this.reaches;
+  hasTargetRepliedSince = (since: Ms) => this.targetRepliedAt > since;
+  missesWorkingTarget = () => false;
+  hasClientFrameAfterPeer = () => false;
+  hasLinkTowardTargets = () => true;
+  hasLostDefaultRoute = () => false;
+  clientLinkSince = () => -Infinity;
+  clientAccess = () => 'unproven' as const;
 }

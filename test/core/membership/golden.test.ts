@@ -5,12 +5,10 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ARBITER_VOTER_NAME } from '../../../src/core/membership/replication/cluster-state.js';
 import type { SimNode } from './sim-node.js';
 import { Arena, type ClusterMode } from './arena.js';
-
-vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 function golden(name: string, description: string, arena: Arena): void {
   const path = fileURLToPath(new URL(`golden/${name}.txt`, import.meta.url));

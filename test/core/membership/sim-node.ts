@@ -15,7 +15,7 @@ import type { AcceptedHeartbeat, LocalPackageState, NodeEnvironment } from '../.
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 import type { Arena } from './arena.js';
 import { plantedBugs } from './planted-bugs.js';
-import type { FakeHealth } from './fake-health.js';
+import { FakeHealth } from './fake-health.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 
@@ -120,13 +120,9 @@ export class SimNode {
       version: '0.2.0',
       jobs: {},
     };
-    this.health = {
-      peers: {},
-      words: [],
-      spokeAt: {},
-      reaches: null,
-      send: (to, parts) => arena.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
-    };
+    this.health = new FakeHealth((to, parts) =>
+      arena.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
+    );
     this.state = member.initialState(this.env, this.now);
     this.#syncJobs();
     const hostUpMs = (arena.t - this.hostSince) * this.rate;
@@ -240,7 +236,7 @@ export class SimNode {
     env.heard.push(...this.#heldBeats.splice(0));
     const out: Action[] = [];
     const before = arena.roleOf(this);
-    member.handleInput({ env, state, now, health: this.health as never, out, coordinatorWork: () => 'none' }, input);
+    member.handleInput({ env, state, now, health: this.health, out, coordinatorWork: () => 'none' }, input);
     env.heard.length = 0;
     if (before !== state.election.role) arena.roleChanged(this, before);
     arena.trackClusterStates(this);

@@ -1,5 +1,5 @@
 /** Tests when and how a fenced node is unfenced. */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
 import type { FenceAgent } from '../../../src/config/cluster.js';
 import * as member from '../../../src/core/membership/member.js';
@@ -17,8 +17,6 @@ import {
   runWithSilentNode,
   finishAgent,
 } from './fencing-fixture.js';
-
-vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 describe('unfencing', () => {
   /**

@@ -12,7 +12,6 @@ import { makeClusterState, STORAGE_IDS, webPlacedOn, makeVersion, voter } from '
 import { isViolation } from './random-faults.js';
 import { Arena, type ArenaOptions, type ClusterMode } from './arena.js';
 
-vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 vi.mock('../../../src/core/membership/voters/quorum.js', async (original) => {
   const real = await original<typeof quorum>();
   const { plantedBugs: bugs } = await import('./planted-bugs.js');

@@ -9,8 +9,8 @@
  * change. A sole survivor whose network fails briefly therefore loses nothing.
  */
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { checkResultOnNode, clientReachability, type ClientReachability } from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { ClientReachability } from '../../health/monitor.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -50,7 +50,7 @@ const packageScopes = memoizeByObject(({ packages }: Cluster): readonly PackageS
  */
 export function bestClientReachInOwnPartition(
   context: MembershipContextWithoutActions,
-  health: HealthState,
+  health: HealthPort,
 ): ClientReachability {
   const { env, state, now } = context;
   const { orders } = state.record.document ?? {};
@@ -62,8 +62,8 @@ export function bestClientReachInOwnPartition(
   for (const { nodes, nets, checked } of packageScopes(env.cluster)) {
     for (const node of nodes) {
       if (!isEligible(node)) continue;
-      const reaches = nets.map((net) => clientReachability(env, health, node, net, now));
-      if (checked !== null) reaches.push(reachOfService(env, health, node, checked));
+      const reaches = nets.map((net) => health.clientReachability(node, net, now));
+      if (checked !== null) reaches.push(reachOfService(health, node, checked));
       best = Math.max(best, Math.min(...reaches.map((reach) => RANKS.indexOf(reach)), 2));
       if (best === 2) return 'well';
     }
@@ -72,8 +72,8 @@ export function bestClientReachInOwnPartition(
 }
 
 /** A node that fails a required check, such as a database replica, cannot serve however good its network is. */
-function reachOfService(env: NodeEnvironment, health: HealthState, node: string, pkg: Package): ClientReachability {
-  const failing = checkResultOnNode(env, health, node, pkg.name)?.failing ?? null;
+function reachOfService(health: HealthPort, node: string, pkg: Package): ClientReachability {
+  const failing = health.checkResultOnNode(node, pkg.name)?.failing ?? null;
   if (failing === null) return 'well';
   return pkg.checks![failing]!.required ? 'none' : 'doubtful';
 }

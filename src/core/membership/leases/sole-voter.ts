@@ -4,7 +4,7 @@
  *
  *   leased ──alone, and committed as the only voter──▶ on ──another node appears──▶ ending ──kernel confirms──▶ leased
  */
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { ClusterState } from '../replication/cluster-state.js';
 import { sendAppendRound, stepDownAt } from '../replication/coordinator.js';
 import { matchesLocalConfig } from './lease-config.js';
@@ -26,7 +26,7 @@ export function assumeUnleasedAtStartup(context: MembershipContextWithoutActions
 /** Advances the diagram above. It must run before the coordinator changes anything. */
 export function updateUnleasedServing(
   context: MembershipContextWithoutActions,
-  health: HealthState,
+  health: HealthPort,
   mustNotLead: boolean,
 ): void {
   const { env, state, now } = context;
@@ -55,7 +55,7 @@ function isOnlyVoter(context: MembershipContextWithoutActions, document: Cluster
 }
 
 /** Rule O2: returns whether the conditions hold without which serving past the lease is unsafe. */
-function isOnlyNodeThatCanDecide(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function isOnlyNodeThatCanDecide(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state } = context;
   const { document } = state.record;
   if (!isOnlyVoter(context, document) || !isOnlyVoter(context, state.durable?.document)) return false;

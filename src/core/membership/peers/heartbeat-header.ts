@@ -4,9 +4,8 @@ import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../wir
 import { decodeHeartbeatHeader, encodeHeartbeatHeader, type HeartbeatHeader } from '../../wire/heartbeat-header.js';
 import { PART_KIND } from '../../wire/part.js';
 import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
-import { peerInfo as peerOf, setRecurringParts } from '../../health/monitor.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { AcceptedHeartbeat } from '../../environment.js';
 import { mayActAsCoordinator } from '../replication/durable.js';
 import { localHealthFlags } from './node-fitness.js';
@@ -25,12 +24,12 @@ import { compareVersions, type ClusterState } from '../replication/cluster-state
  * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on
  * disk.
  */
-export function publishHeartbeatHeader(context: MembershipContextWithoutActions, health: HealthState): void {
+export function publishHeartbeatHeader(context: MembershipContextWithoutActions, health: HealthPort): void {
   const { env, state } = context;
   const healthFlags = localHealthFlags(env, state);
   if (state.durable === null) {
     // A new voter whose disk cannot be written has no stored state, so it can report only its health flags.
-    if (healthFlags.cannotStore) setRecurringParts(health, encodeHealthFlags(healthFlags));
+    if (healthFlags.cannotStore) health.setRecurringParts(encodeHealthFlags(healthFlags));
     return;
   }
   const { storageId, term } = state.durable;
@@ -56,7 +55,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (isDeepEqual(facts, state.words)) return;
   state.words = facts;
   const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: env.jobs };
-  setRecurringParts(health, [
+  health.setRecurringParts([
     encodeHeartbeatHeader(standing, packageNames(env)),
     encodeCapabilities(env.version, state.relayError !== undefined),
     ...encodeHealthFlags(healthFlags),
@@ -78,11 +77,11 @@ export function initialMembershipPeer(): MembershipState['peers'][string] {
 /** Copies the peers' health from the health stage. Returns the nodes that have just announced that they are stopping. */
 export function syncPeerHealthAndListLeaving(
   { env, state }: MembershipContextWithoutActions,
-  health: HealthState,
+  health: HealthPort,
 ): string[] {
   const gone: string[] = [];
   for (const name of otherNodeNames(env)) {
-    const current = peerOf(health, name);
+    const current = health.peerInfo(name);
     const known = (state.peers[name] ??= initialMembershipPeer());
     if (current.health === 'left' && known.health !== 'left') gone.push(name);
     const isBack = current.health === 'alive' && known.health !== 'alive' && known.health !== 'suspect';
@@ -106,8 +105,8 @@ export function syncPeerHealthAndListLeaving(
 }
 
 /** Returns whether every peer's health is the same as in this stage's last step. */
-export function isPeerHealthUnchanged({ env, state }: MembershipContextWithoutActions, health: HealthState): boolean {
-  for (const name of otherNodeNames(env)) if (state.peers[name]?.health !== peerOf(health, name).health) return false;
+export function isPeerHealthUnchanged({ env, state }: MembershipContextWithoutActions, health: HealthPort): boolean {
+  for (const name of otherNodeNames(env)) if (state.peers[name]?.health !== health.peerInfo(name).health) return false;
   return true;
 }
 

@@ -4,8 +4,7 @@
  * serves only intermittently. Both conditions are reported in every heartbeat, as are the failing readiness tests.
  */
 import { tolerantNodeTimeoutMs } from '../leases/lease-duration.js';
-import { hasLostDefaultRoute } from '../../health/routes/default-route.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { NodeHealthFlags, ReadinessTest } from '../../wire/health-flags.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -68,15 +67,15 @@ export function localHealthFlags(env: NodeEnvironment, state: MembershipState): 
   return flags;
 }
 
-export function collectFailedTests({ env, state }: MembershipContextWithoutActions, health: HealthState): void {
+export function collectFailedTests({ env, state }: MembershipContextWithoutActions, health: HealthPort): void {
   if (health.missingRoutes) state.missingRoutes = health.missingRoutes;
   else if (state.missingRoutes) delete state.missingRoutes;
   if (state.diskTest === undefined) return;
   const failed: ReadinessTest[] = [];
   if ('disk-test-failed' in state.alarms) failed.push('disk');
   if (!canArbiterVote(state)) failed.push('arbiter');
-  if (hasLostDefaultRoute(health, 4)) failed.push('ipv4-route');
-  if (hasLostDefaultRoute(health, 6)) failed.push('ipv6-route');
+  if (health.hasLostDefaultRoute(4)) failed.push('ipv4-route');
+  if (health.hasLostDefaultRoute(6)) failed.push('ipv6-route');
   if (env.cluster.packages.some((pkg) => pkg.providerAddresses && env.jobs[pkg.name]?.failsProviderTest))
     failed.push('provider');
   if (failed.length > 0) state.failedTests = failed;

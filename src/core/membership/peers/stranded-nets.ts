@@ -4,13 +4,13 @@
  * still counts it as up, so that neither moves a package.
  */
 import { isDeepEqual } from '../../base/equality.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';
 import type { MembershipContextWithoutActions, MembershipState } from '../state.js';
 
 /** Records this node's stranded networks, as indexes into its list of networks, and puts them into its heartbeats. */
-export function setStrandedNets(context: MembershipContextWithoutActions, health: HealthState, nets: number[]): void {
+export function setStrandedNets(context: MembershipContextWithoutActions, health: HealthPort, nets: number[]): void {
   const { state } = context;
   if (isDeepEqual(nets, state.strandedNets ?? [])) return;
   if (nets.length > 0) state.strandedNets = nets;

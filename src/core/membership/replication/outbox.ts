@@ -7,8 +7,7 @@ import {
   type ClusterStateAttachment,
   type MembershipMessage,
 } from '../../wire/membership-message.js';
-import { sendToPeer } from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
 import type { HeartbeatPart } from '../../wire/part.js';
@@ -60,7 +59,7 @@ export function inlineOrChunkClusterState(
 }
 
 /** Sends the queued messages whose state has reached the disk. */
-export function flushOutbox({ env, state, now, out }: MembershipContext, health: HealthState): void {
+export function flushOutbox({ env, state, now, out }: MembershipContext, health: HealthPort): void {
   const { outbox, storedId } = state;
   if (outbox.length === 0) return;
   state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
@@ -74,6 +73,6 @@ export function flushOutbox({ env, state, now, out }: MembershipContext, health:
     // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
     const next = ready[i + 1];
     if (message.kind === 'piece' && next?.message.kind === 'piece' && next.to === to) continue;
-    sendToPeer(env, health, now, to, parts.splice(0), out, again);
+    health.sendToPeer(now, to, parts.splice(0), out, again);
   }
 }

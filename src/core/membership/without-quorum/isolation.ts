@@ -6,15 +6,7 @@
  * isolated it has been, and the less isolated one moves to a higher term, as it does for a newcomer.
  */
 import { keepsServingWithoutTarget } from '../../configured/target-loss.js';
-import {
-  clientAccess,
-  hasClientFrameAfterPeer,
-  isAliveWithoutHeartbeats,
-  peerPresence,
-  peerReachesNoTarget,
-  reachesPingTarget,
-} from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { Ms } from '../../input.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions } from '../state.js';
@@ -25,7 +17,7 @@ const TARGET_STEADY_MS: Ms = 2000;
 export const HEARTBEAT_LAG_TIMEOUTS = 1.5;
 
 /** Updates this node's degree of isolation, which its heartbeats report. */
-export function updateIsolation(context: MembershipContextWithoutActions, health: HealthState): void {
+export function updateIsolation(context: MembershipContextWithoutActions, health: HealthPort): void {
   const { env, state, now } = context;
   const [name = ''] = otherNodeNames(env);
   const peer = state.peers[name];
@@ -35,13 +27,13 @@ export function updateIsolation(context: MembershipContextWithoutActions, health
   }
   const own = (state.isolation ??= { degree: ISOLATION.noTarget, targetSince: null, hasReachedTargetAlone: false });
   const hearsPeer = peer.health === 'alive' || peer.health === 'suspect';
-  const hearsOnlyPolls = isAliveWithoutHeartbeats(env, health, name, now);
-  const reachesTarget = reachesPingTarget(env, health, now) === true;
-  const receives = hearsPeer || hearsOnlyPolls || reachesTarget || hasClientFrameAfterPeer(env, health, name);
+  const hearsOnlyPolls = health.isAliveWithoutHeartbeats(name, now);
+  const reachesTarget = health.reachesPingTarget(now) === true;
+  const receives = hearsPeer || hearsOnlyPolls || reachesTarget || health.hasClientFrameAfterPeer(name);
 
   const hasReconnected = (reachesTarget && own.targetSince === null) || (receives && own.degree === ISOLATION.noFrames);
   if (hearsPeer || state.election.role !== 'coordinator') delete own.contestedAt;
-  else if (hasReconnected || (hearsOnlyPolls && peerPresence(health, name).isServing)) own.contestedAt = now;
+  else if (hasReconnected || (hearsOnlyPolls && health.peerPresence(name).isServing)) own.contestedAt = now;
 
   own.targetSince = reachesTarget ? (own.targetSince ?? now) : null;
   const isTargetSteady = now - (own.targetSince ?? now) >= TARGET_STEADY_MS;
@@ -55,26 +47,26 @@ export function updateIsolation(context: MembershipContextWithoutActions, health
   // Unequal degrees prove no fault of the peer, because the two nodes notice a target's return at different times.
   const mayPeerBeDeaf = hearsPeer
     ? peer.healthFlags.isolation === ISOLATION.noFrames
-    : peerPresence(health, name).receivesNothing;
+    : health.peerPresence(name).receivesNothing;
   const isSteady = isTargetSteady || !reachesTarget;
   if (
     mayPeerBeDeaf ||
-    (isTargetSteady && peerReachesNoTarget(health, name)) ||
+    (isTargetSteady && health.peerReachesNoTarget(name)) ||
     (isSteady && isOnlyPeerCutOff(context, health))
   )
     own.peerCutOffAt = now;
 }
 
 /** Returns whether the peer's poll frames, on any network, say that it is cut off, while this node is connected. */
-function isOnlyPeerCutOff({ env, now }: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { isCutOff } = peerPresence(health, otherNodeNames(env)[0] ?? '');
-  return isCutOff === true && clientAccess({ env, state: health, now }) === 'connected';
+function isOnlyPeerCutOff({ env, now }: MembershipContextWithoutActions, health: HealthPort): boolean {
+  const { isCutOff } = health.peerPresence(otherNodeNames(env)[0] ?? '');
+  return isCutOff === true && health.clientAccess(now) === 'connected';
 }
 
 /** Rule O12: returns whether this node is cut off, while the peer's poll frames say that it serves and is not. */
-export function isReplacedWhileCutOff({ env, now }: MembershipContextWithoutActions, health: HealthState): boolean {
-  const { isServing, isCutOff } = peerPresence(health, otherNodeNames(env)[0] ?? '');
-  return isServing && !isCutOff && clientAccess({ env, state: health, now }) === 'cut-off';
+export function isReplacedWhileCutOff({ env, now }: MembershipContextWithoutActions, health: HealthPort): boolean {
+  const { isServing, isCutOff } = health.peerPresence(otherNodeNames(env)[0] ?? '');
+  return isServing && !isCutOff && health.clientAccess(now) === 'cut-off';
 }
 
 /** Rule O12: returns which node has been more isolated, or null if this rule does not decide. */
@@ -88,10 +80,10 @@ export function moreIsolatedNode({ state }: MembershipContextWithoutActions, nod
  * Returns whether the peer's reports show that it is cut off from the clients. A coordinator goes on assuming so until
  * the peer, once repaired, has had the time to hear it.
  */
-export function isPeerCutOff(context: MembershipContextWithoutActions, health: HealthState): boolean {
+export function isPeerCutOff(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
   if (state.isolation === undefined)
-    return peerReachesNoTarget(health, otherNodeNames(env)[0] ?? '') || isOnlyPeerCutOff(context, health);
+    return health.peerReachesNoTarget(otherNodeNames(env)[0] ?? '') || isOnlyPeerCutOff(context, health);
   const timeouts = state.election.role === 'coordinator' ? HEARTBEAT_LAG_TIMEOUTS : 0;
   return now - (state.isolation.peerCutOffAt ?? NEVER) <= timeouts * env.cluster.timing.nodeTimeoutMs;
 }

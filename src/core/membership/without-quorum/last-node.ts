@@ -5,15 +5,7 @@
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { hasPingTargets } from '../../health/poller/bridged.js';
-import {
-  clientLinkSince,
-  missesWorkingTarget,
-  reachesPingTarget,
-  hasLinkTowardTargets,
-  hasTargetRepliedSince,
-  isAliveWithoutHeartbeats,
-} from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { Ms } from '../../input.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -33,12 +25,11 @@ export function peerOf({ env, state }: MembershipContextWithoutActions): Members
 }
 
 /** Rule O1: records whether this node knows that its peer is gone, and that it is not itself the one that is cut off. */
-export function updateLastNode(context: MembershipContextWithoutActions, health: HealthState): void {
+export function updateLastNode(context: MembershipContextWithoutActions, health: HealthPort): void {
   const { env, state, now } = context;
   const peer = peerOf(context);
   const mayWait = state.isLastNode === true || isServingBesideRival(context, health);
-  if (mayWait && isAliveWithoutHeartbeats(env, health, otherNodeNames(env)[0] ?? '', now))
-    state.peerReturningSince ??= now;
+  if (mayWait && health.isAliveWithoutHeartbeats(otherNodeNames(env)[0] ?? '', now)) state.peerReturningSince ??= now;
   else delete state.peerReturningSince;
   if (peer?.health === 'alive' || peer?.health === 'suspect') return void delete state.isLastNode;
   // Rule O5: the previous daemon was the last node, or it would not have served without a lease.
@@ -49,7 +40,7 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
   if (state.isLastNode) return;
   const heardAt = Math.max(peer?.heardAt ?? NEVER, peer?.otherFileAt ?? NEVER, state.startedAt);
   const lostAt = heardAt + env.cluster.timing.nodeTimeoutMs;
-  if (peer === undefined || peer.health === 'left' || hasTargetRepliedSince(health, lostAt)) state.isLastNode = true;
+  if (peer === undefined || peer.health === 'left' || health.hasTargetRepliedSince(lostAt)) state.isLastNode = true;
 }
 
 /**
@@ -57,7 +48,7 @@ export function updateLastNode(context: MembershipContextWithoutActions, health:
  * before a daemon that has just started could lead alone. If both nodes serve, the wait also covers the second
  * that address resolution can take, because only heartbeats show which one should continue (rules O9 and O12).
  */
-export function isAwaitingReturningPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+export function isAwaitingReturningPeer(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
   if (state.peerReturningSince === undefined) return false;
   const timeouts = isServingBesideRival(context, health) ? HEARTBEAT_LAG_TIMEOUTS : 0.5;
@@ -65,48 +56,48 @@ export function isAwaitingReturningPeer(context: MembershipContextWithoutActions
 }
 
 /** Returns whether this node has a link without which it would serve nobody. */
-function hasRequiredLink(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function hasRequiredLink(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env } = context;
-  if (hasPingTargets(env) && !keepsServingWithoutTarget(env.cluster)) return hasLinkTowardTargets(env, health);
+  if (hasPingTargets(env) && !keepsServingWithoutTarget(env.cluster)) return health.hasLinkTowardTargets();
   // A brief loss of carrier changes nothing, because the peer cannot have taken over yet.
   const peer = peerOf(context);
-  return peer === undefined || peer.health === 'suspect' || clientLinkSince(env, health) < Infinity;
+  return peer === undefined || peer.health === 'suspect' || health.clientLinkSince() < Infinity;
 }
 
 /** Rules O1 and O11: returns whether this node must not lead without its peer, because it may be the isolated one. */
-export function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthState): boolean {
+export function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
   if (!hasRequiredLink(context, health)) return true;
   const isLeading = state.election.role === 'coordinator';
   // To begin leading, a node needs a recent reply.
-  const reachesTarget = reachesPingTarget(env, health, isLeading ? undefined : now);
+  const reachesTarget = health.reachesPingTarget(isLeading ? undefined : now);
   if (reachesTarget === true) return false;
   if (isPeerRunningUnheard(context, health))
-    return reachesTarget === false && (state.isolation === undefined || missesWorkingTarget(env, health, now));
+    return reachesTarget === false && (state.isolation === undefined || health.missesWorkingTarget(now));
   if (state.isLastNode) return false;
   if (state.isolation === undefined) return reachesTarget === false;
   if (isLeading || state.isolation.degree !== ISOLATION.noFrames) return false;
   // Without targets, every failover on a quiet network looks like this. It waits only on a new link, which spanning tree may block.
   const { heardAt } = peerOf(context)!;
-  return reachesTarget === false || (heardAt !== NEVER && clientLinkSince(env, health) > heardAt);
+  return reachesTarget === false || (heardAt !== NEVER && health.clientLinkSince() > heardAt);
 }
 
 /** Rule O10: returns whether this node's link is so new that the heartbeats of a working peer may not have arrived yet. */
-export function isListeningForPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+export function isListeningForPeer(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
   const [name] = otherNodeNames(env);
-  const linkSince = clientLinkSince(env, health);
+  const linkSince = health.clientLinkSince();
   const { nodeTimeoutMs, pollMs } = env.cluster.timing;
   // A daemon that has just started listens anyway.
   if (name === undefined || linkSince === Infinity || linkSince < state.startedAt + pollMs) return false;
-  const timeouts = isAliveWithoutHeartbeats(env, health, name, now) ? HEARTBEAT_LAG_TIMEOUTS : 0.5;
+  const timeouts = health.isAliveWithoutHeartbeats(name, now) ? HEARTBEAT_LAG_TIMEOUTS : 0.5;
   return now - linkSince < timeouts * nodeTimeoutMs;
 }
 
 /** Rule O1: takes an operator's word that the peer is off. Returns the reason for a refusal, or null. */
 export function forceLastNode(
   context: MembershipContextWithoutActions,
-  health: HealthState,
+  health: HealthPort,
   dryRun: boolean,
 ): string | null {
   const peer = peerOf(context);
@@ -119,17 +110,15 @@ export function forceLastNode(
 }
 
 /** Returns whether the peer's daemon runs, although its heartbeats are blocked or belong to another configuration. */
-function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, now } = context;
   const peer = peerOf(context);
   if (peer === undefined) return false;
-  return (
-    now - peer.otherFileAt < longSilenceMs(env) || isAliveWithoutHeartbeats(env, health, otherNodeNames(env)[0]!, now)
-  );
+  return now - peer.otherFileAt < longSilenceMs(env) || health.isAliveWithoutHeartbeats(otherNodeNames(env)[0]!, now);
 }
 
 /** Returns whether the peer leads, or could take over because this node has no link on which to answer its probes. */
-export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthState): boolean {
+export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const peer = peerOf(context);
   if (peer?.health === 'alive' && peer.standing?.role === 'coordinator') return true;
   return isPeerRunningUnheard(context, health) || !hasRequiredLink(context, health);

@@ -4,8 +4,7 @@
  * Such a newcomer leads alone under a new term, which would win the reunion. A term cannot be lowered, so the newcomer
  * only reports what it is, and the node that was already serving moves to a still higher term.
  */
-import { clientAccess, peerPresence, setOwnPresence } from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { Ms } from '../../input.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import { endNewcomerStatus } from '../elections/boot.js';
@@ -25,14 +24,14 @@ export function isServing({ env, state }: MembershipContextWithoutActions): bool
  * Ends this node's time as a newcomer once both nodes have the same term, and updates what its poll frames say. Hearing
  * the peer is not enough, because the peer may not have received this node's report yet.
  */
-export function updateNewcomerStatus(context: MembershipContext, health: HealthState): void {
+export function updateNewcomerStatus(context: MembershipContext, health: HealthPort): void {
   const { env, state, now } = context;
   if (state.peers[otherNodeNames(env)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
-  setOwnPresence(health, {
+  health.setOwnPresence({
     isNewcomer: state.newcomer !== undefined,
     isServing: isServing(context),
     ...(state.isolation?.degree === ISOLATION.noFrames && { receivesNothing: true }),
-    ...(clientAccess({ env, state: health, now }) === 'cut-off' && { isCutOff: true }),
+    ...(health.clientAccess(now) === 'cut-off' && { isCutOff: true }),
   });
 }
 
@@ -67,18 +66,15 @@ export function mustAwaitServingPeer({ env, state, now }: MembershipContextWitho
  * Returns which node yields by the poll frames alone, or null if this rule does not decide. Poll frames do not tell
  * which of two newcomers came first.
  */
-export function yieldingNewcomer(
-  context: MembershipContextWithoutActions,
-  health: HealthState,
-): 'self' | 'peer' | null {
-  const peer = peerPresence(health, otherNodeNames(context.env)[0] ?? '');
+export function yieldingNewcomer(context: MembershipContextWithoutActions, health: HealthPort): 'self' | 'peer' | null {
+  const peer = health.peerPresence(otherNodeNames(context.env)[0] ?? '');
   if (peer.isNewcomer === (context.state.newcomer !== undefined)) return null;
   if (peer.isNewcomer) return isServing(context) ? 'peer' : null;
   return peer.isServing ? 'self' : null;
 }
 
 /** Returns whether the poll frames show that both nodes serve, and only heartbeats can tell which should (rules O9, O12). */
-export function isServingBesideRival(context: MembershipContextWithoutActions, health: HealthState): boolean {
-  const peer = peerPresence(health, otherNodeNames(context.env)[0] ?? '');
+export function isServingBesideRival(context: MembershipContextWithoutActions, health: HealthPort): boolean {
+  const peer = health.peerPresence(otherNodeNames(context.env)[0] ?? '');
   return (peer.isNewcomer || context.state.isolation !== undefined) && peer.isServing && isServing(context);
 }

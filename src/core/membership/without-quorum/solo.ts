@@ -6,8 +6,7 @@
  * node that has lost its peer leads by itself, unless it may be the one that is cut off. The first configured node uses even terms
  * and the second odd terms, so two coordinators never share a term and no epoch is created twice.
  */
-import { isLaterClone, isAliveWithoutHeartbeats, peerPresence } from '../../health/monitor.js';
-import type { HealthState } from '../../health/state.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { Ms } from '../../input.js';
 import { maxLeaseExpiryMs } from '../leases/lease-config.js';
 import { becomeCoordinator } from '../replication/coordinator.js';
@@ -38,7 +37,7 @@ import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
  */
 export function electCoordinatorWithoutQuorum(
   context: MembershipContext,
-  health: HealthState,
+  health: HealthPort,
   mayJudgeSilence: boolean,
 ): void {
   const { env, state, now } = context;
@@ -65,7 +64,7 @@ export function electCoordinatorWithoutQuorum(
     return;
   }
   if (state.coordinator !== null || !isPeerOnline) clearAlarm(context, 'dual');
-  if (!mayJudgeSilence || !isRecordOnDisk(state) || isLaterClone(health)) return;
+  if (!mayJudgeSilence || !isRecordOnDisk(state) || health.isLaterClone()) return;
   if (otherCoordinator !== null) {
     if (shouldReplaceDeafPeer(context)) takeOverAsCoordinator(context);
   } else if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health))
@@ -99,7 +98,7 @@ function mustOutbid(context: MembershipContextWithoutActions, node: string): boo
 }
 
 /** Returns whether a coordinator that does not hear its peer must give up. */
-function shouldStepDownAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function shouldStepDownAlone(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   return (
     !isAwaitingReturningPeer(context, health) && (mayBeCutOff(context, health) || shouldYieldToPeer(context, health))
   );
@@ -141,7 +140,7 @@ export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutA
 }
 
 /** Returns whether this node should become coordinator without its peer. */
-function shouldLeadAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function shouldLeadAlone(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { now } = context;
   return (
     now >= earliestTimeToLeadWithoutPeer(context) &&
@@ -157,10 +156,10 @@ function shouldLeadAlone(context: MembershipContextWithoutActions, health: Healt
  * so does any node that serves nothing. The current coordinator continues if both nodes know which one that is, and
  * otherwise the first configured node leads. This node does not yield to a peer that cannot serve all of its packages.
  */
-function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
+function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
   const [name = ''] = otherNodeNames(env);
-  if (!isAliveWithoutHeartbeats(env, health, name, now) || isPeerCutOff(context, health)) return false;
+  if (!health.isAliveWithoutHeartbeats(name, now) || isPeerCutOff(context, health)) return false;
   const { packages, nodes } = env.cluster;
   const only = (first: string, second: string): boolean =>
     packages.some((it) => it.nodes.includes(first) && !it.nodes.includes(second));
@@ -172,7 +171,7 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   if (isReplacedWhileCutOff(context, health)) return true;
   const newcomer = yieldingNewcomer(context, health);
   if (newcomer !== null) return newcomer === 'self';
-  const isPeerServing = peerPresence(health, name).isServing;
+  const isPeerServing = health.peerPresence(name).isServing;
   if (state.isolation !== undefined && isPeerServing !== isServing(context)) return isPeerServing;
   const { election } = state;
   const peer = peerOf(context);

@@ -2,6 +2,7 @@
  * Handles operator requests on the node that received them. Each is forwarded to the coordinator repeatedly until there
  * is an answer.
  */
+import { healthPort } from '../../health/membership-port.js';
 import {
   decodeForwardedRequest,
   decodeForwardedResponse,
@@ -62,7 +63,7 @@ export function acceptClusterRequest(
     const why = membership.forceStartCluster(
       env,
       context.membership,
-      context.health,
+      healthPort(env, context.health),
       now,
       { dryRun, unixMs },
       context.out,

@@ -4,7 +4,7 @@
  * exhaustively, and larger ones randomly.
  */
 import fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { checkDiskWriteForConflicts } from '../../../../src/core/membership/arbiter/disk-arbiter.js';
 import type {
   ArbiterDiskBlock,
@@ -12,8 +12,6 @@ import type {
 } from '../../../../src/core/membership/arbiter/arbiter-record.js';
 import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeClusterState, MembershipBench, makeVersion } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const RUN = '0123456789abcdef';
 const DOCUMENT = { version: { term: 0, revision: 0 } } as ClusterState;

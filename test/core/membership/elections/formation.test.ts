@@ -1,11 +1,9 @@
 /** Tests cluster formation, forced start and the arbiter (rules P3, A1 to A6), with one test per rule. */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { ArbiterRecord } from '../../../../src/core/membership/arbiter/arbiter-record.js';
 import * as member from '../../../../src/core/membership/member.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion, voter } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const VOTERS = ['alpha', 'beta', '@arbiter'];
 const stamp = (modified: number, created = 1) => ({ created: String(created), modified: String(modified) });
@@ -23,14 +21,7 @@ function register(change: Partial<ArbiterRecord> = {}): ArbiterRecord {
 
 function force(stand: MembershipBench, dryRun = false): string | null {
   const out: Action[] = [];
-  const refusal = member.forceStartCluster(
-    stand.env,
-    stand.state,
-    stand.health as never,
-    stand.now,
-    { dryRun, unixMs: 0 },
-    out,
-  );
+  const refusal = member.forceStartCluster(stand.env, stand.state, stand.health, stand.now, { dryRun, unixMs: 0 }, out);
   stand.actions.push(...out);
   stand.sync();
   return refusal;

@@ -1,11 +1,9 @@
 /** Tests that two histories of the cluster state never share a term, and what happens if they do (rules P5, E12, E13). */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { metricOfEpoch } from '../../../../src/core/configured/routed.js';
 import * as member from '../../../../src/core/membership/member.js';
 import { isAfterForce, type StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeClusterState, makeVersion, MembershipBench, voter } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const NOON = Date.UTC(2027, 0, 1, 12);
 
@@ -14,7 +12,7 @@ function forcedVersion(name: string, unixMs: number, known = makeVersion(3, 9)):
     name,
     record: { term: known.term, document: makeClusterState(known) },
   });
-  expect(member.forceStartCluster(env, state, health as never, now, { dryRun: false, unixMs }, [])).toBeNull();
+  expect(member.forceStartCluster(env, state, health, now, { dryRun: false, unixMs }, [])).toBeNull();
   return state.record.document!.version;
 }
 

@@ -1,5 +1,5 @@
 /** Tests fencing (rules C6c, C4): when a node is fenced, and which packages that releases. */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { FenceAgent } from '../../../../src/config/cluster.js';
 import type { AgentOutcome } from '../../../../src/core/input.js';
@@ -23,8 +23,6 @@ import {
   runWithSilentNode,
   finishAgent,
 } from '../fencing-fixture.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 describe('when a node is fenced', () => {
   test('C6c: a node is fenced only once it is offline, and only if it has packages', () => {

@@ -2,7 +2,7 @@
  * Tests a cluster state from a different configuration file. Leases granted under that file may be longer and may cover
  * other addresses (rules E8, C4, C8; S12).
  */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { applyConfig } from '../../../../src/core/membership/apply-config.js';
 import type { AppliedRevision, ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import * as member from '../../../../src/core/membership/member.js';
@@ -10,8 +10,6 @@ import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membersh
 import { NEVER } from '../../../../src/core/membership/state.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
 import { Arena } from '../arena.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const OVER_MS = 10_000;
 
@@ -175,7 +173,7 @@ test.each([
     state.record = { ...state.record, document: { ...state.record.document!, file } };
     state.lease = { ...state.lease, end: now + 500 };
     env.file = { ...env.file, revision };
-    applyConfig({ env, state, now, out: [] }, health as never, { ...env.cluster, digest: 'former' });
+    applyConfig({ env, state, now, out: [] }, health, { ...env.cluster, digest: 'former' });
     expect(state.lease.end).toBe(survives ? now + 500 : NEVER);
   },
 );

@@ -1,10 +1,8 @@
 /** Tests when the only voter serves without a lease, and how it returns to leases (rules O1 to O6). */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../../src/config/cluster.js';
 import * as member from '../../../../src/core/membership/member.js';
 import { makeClusterState, makeVersion, MembershipBench, type MembershipBenchOptions } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 function startWithVoters(voters: string[], options: MembershipBenchOptions = {}): MembershipBench {
   const document = makeClusterState(makeVersion(2, 1), {}, voters);

@@ -1,5 +1,5 @@
 /** Tests rule C7, a prepared move of addresses. Beta serves web, which moves to gamma or to the coordinator alpha. */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../../src/config/cluster.js';
 import { encodeCapabilities } from '../../../../src/core/wire/capabilities.js';
 import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
@@ -7,7 +7,6 @@ import { encodeHeartbeatHeader, type HeartbeatHeader } from '../../../../src/cor
 import type { Placement, StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import * as member from '../../../../src/core/membership/member.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const E0 = makeVersion(1, 2);
 const E1 = makeVersion(1, 3);

@@ -1,8 +1,6 @@
 /** Tests which heartbeat's header counts as a peer's state. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { MembershipBench } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 test('the header of an overtaken heartbeat is ignored, but a new daemon starts its own sequence', () => {
   const bench = new MembershipBench();

@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
 import { encodeHeartbeatHeader } from '../../../../src/core/wire/heartbeat-header.js';
 import {
@@ -8,8 +8,6 @@ import {
 } from '../../../../src/core/membership/peers/node-fitness.js';
 import * as member from '../../../../src/core/membership/member.js';
 import { STORAGE_IDS, MembershipBench, makeVersion } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const losesLease = (stand: MembershipBench): boolean => localHealthFlags(stand.env, stand.state).losesLease;
 

@@ -1,5 +1,5 @@
 /** Tests the quorum, coordinator and lease holder rules (Q1 to Q3, C1 to C9, N1 to N8), with one test per rule. */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import * as member from '../../../../src/core/membership/member.js';
@@ -7,8 +7,6 @@ import { isQuorum, quorumTime } from '../../../../src/core/membership/voters/quo
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import { NEVER, voterKey } from '../../../../src/core/membership/state.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion, voter } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 function propose(stand: MembershipBench, change: member.ClusterStateChange): StateVersion | null {
   const out: Action[] = [];
@@ -234,7 +232,7 @@ describe('the coordinator', () => {
     expect(member.deadline(stand.env, stand.state)).toBeGreaterThan(stand.now + 1);
     const woke = (): boolean =>
       member.handleInput(
-        { env: stand.env, state: stand.state, now: stand.now, health: stand.health as never, out: [] },
+        { env: stand.env, state: stand.state, now: stand.now, health: stand.health, out: [] },
         { kind: 'woke' },
       );
     stand.setTime(stand.now + 1);

@@ -1,12 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   flushOutbox,
   enqueueWithoutWaitingForDisk,
   enqueueMessage,
 } from '../../../../src/core/membership/replication/outbox.js';
 import { MembershipBench } from '../bench.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const MANY = 3000;
 const APPEND = {
@@ -25,11 +23,11 @@ test('all chunks of a cluster state for 64 nodes are sent, while only the newest
     enqueueWithoutWaitingForDisk(state, 'beta', { ...APPEND, sequence });
     enqueueMessage(state, 'gamma', { ...APPEND, sequence });
   }
-  flushOutbox({ env, state, now, out: [] }, health as never);
+  flushOutbox({ env, state, now, out: [] }, health);
   expect(said).toHaveLength(MANY);
   expect(said.map(({ to }) => to)).not.toContain('gamma');
   state.storedId = state.storeId;
-  flushOutbox({ env, state, now, out: [] }, health as never);
+  flushOutbox({ env, state, now, out: [] }, health);
   const late = said.slice(MANY);
   expect(late.length).toBeLessThan(MANY / 10);
   expect(late.at(-1)).toMatchObject({ to: 'gamma', message: { sequence: MANY - 1 } });

@@ -2,7 +2,7 @@
  * Tests voter changes (rules V1 to V4, A6, E2 and Q1), with one test per rule and scenarios that random testing does
  * not find.
  */
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { NO_CAPABILITIES } from '../../../../src/core/wire/capabilities.js';
 import { NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
 import type { ClusterState, Voter } from '../../../../src/core/membership/replication/cluster-state.js';
@@ -11,8 +11,6 @@ import * as member from '../../../../src/core/membership/member.js';
 import { desiredVoters } from '../../../../src/core/membership/voters/voters.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 import type { ClusterMode } from '../arena.js';
-
-vi.mock('../../../../src/core/health/monitor.js', () => import('../fake-health.js'));
 
 const OTHER = '9'.repeat(32);
 const names = (voters: readonly Voter[] | null): string | null =>
@@ -401,7 +399,7 @@ describe('switching from quorum: none to voters', () => {
     const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
     bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
     const order = { dryRun: false, unixMs: undefined };
-    expect(member.forceStartCluster(bench.env, bench.state, bench.health as never, bench.now, order, [])).toBeNull();
+    expect(member.forceStartCluster(bench.env, bench.state, bench.health, bench.now, order, [])).toBeNull();
     const document = member.clusterState(bench.state)!;
     expect(document).toMatchObject({
       version: makeVersion(1004, 0),
