@@ -16,7 +16,7 @@ import type { Action, ConfigFileAction } from '../../src/core/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
 import { isDeepEqual } from '../../src/core/base/equality.js';
 import type { Input, Ms } from '../../src/core/input.js';
-import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import type { ArpFilterLevel } from '../../src/core/takeover/announce/frame-filter.js';
 import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
 import type { ArbiterRequestChannel, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';

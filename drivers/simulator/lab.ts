@@ -9,7 +9,7 @@
  * network.ts builds the simulation, faults.ts injects faults into it, and trace.ts records what happens.
  */
 import type { Cluster } from '../../src/config/cluster.js';
-import { floatingAddressIds } from '../../src/core/takeover/floating-address.js';
+import { floatingAddressIds } from '../../src/core/takeover/floating/floating-address.js';
 import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
 import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';

@@ -4,7 +4,7 @@ import type { Cluster } from '../config/cluster.js';
 import { diffConfigs } from '../config/difference.js';
 import { describeLostService } from '../core/placement/reporting/wording.js';
 import type { NodeStatus } from '../core/status.js';
-import { floatingAddresses } from '../core/takeover/floating-address.js';
+import { floatingAddresses } from '../core/takeover/floating/floating-address.js';
 import { clientAddresses } from '../render/alarm/service-state.js';
 import type { WhatIfClusterInput } from '../simulation/what-if/situation.js';
 

@@ -28,7 +28,7 @@ import { hooksOnNode } from '../config/model/hook.js';
 import { keyId } from '../config/key.js';
 import { isDeepEqual } from '../core/base/equality.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
-import { stopTimeoutMs } from '../core/takeover/stop-limits.js';
+import { stopTimeoutMs } from '../core/takeover/daemon-run/stop-limits.js';
 import { buildCommit, packageVersion } from '../config/version.js';
 import { readLastAliveTime } from './logging/uptime-log.js';
 import { DaemonAlarms } from './alarms.js';

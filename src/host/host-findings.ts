@@ -4,7 +4,11 @@ import { isLinkLocal, withZone } from '../core/wire/ip.js';
 import { isMacvlanName } from '../core/wire/macvlan.js';
 import type { Cluster, ClusterNode, NodeNet } from '../config/cluster.js';
 import { closestMatch } from '../config/problem.js';
-import { floatingAddresses, findFloatingAddress, floatingAddressStrings } from '../core/takeover/floating-address.js';
+import {
+  floatingAddresses,
+  findFloatingAddress,
+  floatingAddressStrings,
+} from '../core/takeover/floating/floating-address.js';
 import { usesGate } from '../core/takeover/floating/gate-request.js';
 import { isOnlyPermanentAddress, addressRemovalCommand, formatHostAddress } from './network/address-removal.js';
 import type { HostAddress, HostNic } from './host.js';

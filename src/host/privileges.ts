@@ -9,8 +9,8 @@ import { setSocketBufferSize } from '../../drivers/linux/sockets/socket-buffer.j
 import { readNicSysctls } from '../../drivers/linux/host-network/sysctl.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { TIMING_PROFILES } from '../config/timing.js';
-import { needsSysctls } from '../core/takeover/involvement.js';
-import { NIC_SYSCTLS } from '../core/takeover/settings.js';
+import { needsSysctls } from '../core/takeover/host/involvement.js';
+import { NIC_SYSCTLS } from '../core/takeover/host/settings.js';
 import { detectConfinement, type Confinement } from './container.js';
 
 export interface PrivilegeFinding {

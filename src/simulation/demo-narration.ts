@@ -4,7 +4,7 @@ import type { Ms } from '../core/input.js';
 import { pluralize } from '../render/text/words.js';
 import type { TimelineLine } from './report.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
-import type { ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../render/charts/site-layout.js';
 
 /** Everything that was recorded during one step of the demo, which lasts from one printed headline to the next. */
 export interface DemoStep {

@@ -9,7 +9,8 @@ import { withoutStartupDowntime } from './expectations.js';
 import { openScenarioBackend, type ScenarioBackendName } from './labs.js';
 import { loadScenario } from './load.js';
 import type { ScenarioReport, TimelineLine } from './report.js';
-import { describeScenarioLayout, type ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../render/charts/site-layout.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 
 export interface DemoStartInfo {
   lab: ScenarioBackendName;

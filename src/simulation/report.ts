@@ -7,7 +7,8 @@ import type { Ms } from '../core/input.js';
 import type { JournalEntry } from '../core/status.js';
 import { packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
-import { describeScenarioLayout, type ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../render/charts/site-layout.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 
 /** The name of the scenario that `baton what-if` simulates. */
 export const WHAT_IF_SCENARIO_NAME = 'what-if';

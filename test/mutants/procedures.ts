@@ -81,7 +81,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'a node starts an exclusive package under an existing placement while an online peer holds it',
     edits: [
       {
-        file: 'src/core/takeover/serving-permission.ts',
+        file: 'src/core/takeover/floating/serving-permission.ts',
         find: '  if (awaitedRelease(context, name) !== null) return null;\n',
         replace: '',
       },

@@ -107,7 +107,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node without a lease starts the packages that its cluster state assigns to it',
     edits: [
       {
-        file: 'src/core/takeover/serving-permission.ts',
+        file: 'src/core/takeover/floating/serving-permission.ts',
         find: '  if (!hasValidLease(context) || hasShutdownHandoverEnded',
         replace:
           '  if (!hasValidLease(context) && isPlacedHere(context, name)) return context.servingPermission.document.placements[name].epoch;\n  if (hasShutdownHandoverEnded',

@@ -82,7 +82,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     plants: 'baton treats addresses that others added to an interface as its own',
     edits: [
       {
-        file: 'src/core/takeover/stopping.ts',
+        file: 'src/core/takeover/daemon-run/stopping.ts',
         find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = primaryNicNames(env.self);',
         replace:
           '  const { neighbours, groups } = state.ledger;\n  const addresses = Object.values(env.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
@@ -97,7 +97,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     plants: 'a clean shutdown does not restore the original sysctls of the interfaces',
     edits: [
       {
-        file: 'src/core/takeover/stopping.ts',
+        file: 'src/core/takeover/daemon-run/stopping.ts',
         find: '...settings.map((x) => sysctlStep(x, x.original)),',
         replace: '...settings.slice(0, 0).map((x) => sysctlStep(x, x.original)),',
       },
@@ -181,7 +181,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     plants: "removing a virtual IP also removes the host's own address",
     edits: [
       {
-        file: 'src/core/takeover/dependent-addresses.ts',
+        file: 'src/core/takeover/nic-config/dependent-addresses.ts',
         find: '  if (!secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;\n',
         replace: '  if (secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;\n',
       },

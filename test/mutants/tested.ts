@@ -127,7 +127,7 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     because: 'a simulated check always fails before the rebooted node has a lease',
     edits: [
       {
-        file: 'src/core/takeover/serving-permission.ts',
+        file: 'src/core/takeover/floating/serving-permission.ts',
         find: 'context.servingPermission.passesRequiredChecks(name)',
         replace: 'true',
       },

@@ -12,7 +12,7 @@
 import type { Action } from '../../../src/core/action.js';
 import type { Input, Ms } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
-import type { NetInterface } from '../../../src/core/takeover/floating-interfaces.js';
+import type { NetInterface } from '../../../src/core/takeover/floating/floating-interfaces.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
 import type { ThreadPort } from '../runtime/thread-port.js';
 

@@ -6,7 +6,7 @@
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
 import type { Address, NicObservation, Route } from '../../../src/core/input.js';
-import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/routing-daemons.js';
+import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import { readU32 } from '../netlink/host-order.js';
 import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';

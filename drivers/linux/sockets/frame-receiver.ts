@@ -7,7 +7,7 @@ import { ALL_NODES_MULTICAST, multicastMacAddress } from '../../../src/core/wire
 import { takeHostDelay } from '../../../src/core/wire/link-probe.js';
 import { parseMac } from '../../../src/core/wire/mac.js';
 import { POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
-import type { ArpFilterLevel } from '../../../src/core/takeover/frame-filter.js';
+import type { ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
 import type { NicRegistry } from '../interfaces/nics.js';
 import { PacketSocket } from './packet-socket.js';
 import type { BpfInstruction } from '../native/socket.js';

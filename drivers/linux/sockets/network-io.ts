@@ -3,7 +3,7 @@
  * NICs or heartbeat addresses.
  */
 import type { Input, Ms } from '../../../src/core/input.js';
-import type { ArpFilterLevel } from '../../../src/core/takeover/frame-filter.js';
+import type { ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
 import { CarrierPoller } from '../interfaces/carrier.js';
 import { CounterReader } from '../interfaces/counters.js';
 import { randomBytes } from '../native/crypto.js';

@@ -21,7 +21,7 @@ import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter
 import type { NicCounters, Input, Ms } from '../../../src/core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../../src/core/io/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../../src/core/io/relay.js';
-import { passesArpFilter, type ArpFilterLevel } from '../../../src/core/takeover/frame-filter.js';
+import { passesArpFilter, type ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
 import type { AgentChannel, FenceAgentAction } from '../../agent/agent-port.js';
 import type { Driver } from '../../driver.js';
 import type { ArbiterConnection } from '../arbiter/arbiter-calls.js';

@@ -1,7 +1,7 @@
 /** Describes a NIC of a simulated host as rtnetlink and procfs would show it. */
 import type { Address, NicObservation, Route } from '../../../src/core/input.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
-import { OBSERVED_SYSCTLS } from '../../../src/core/takeover/settings.js';
+import { OBSERVED_SYSCTLS } from '../../../src/core/takeover/host/settings.js';
 import { remainingValidLifetimeSeconds } from './addresses.js';
 import type { Host } from '../host/host.js';
 import { Macvlan } from './macvlan.js';

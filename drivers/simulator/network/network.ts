@@ -3,7 +3,7 @@
  * into them.
  */
 import type { Cluster, Package } from '../../../src/config/cluster.js';
-import { floatingAddressIds } from '../../../src/core/takeover/floating-address.js';
+import { floatingAddressIds } from '../../../src/core/takeover/floating/floating-address.js';
 import type { Scenario } from '../../scenario/scenario.js';
 import { splitTrunkNameIntoSwitches } from '../../scenario/scenario-layout.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';

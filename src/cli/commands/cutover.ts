@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { readClusterKeys } from '../../config/key.js';
 import { readClusterFile } from '../../config/parse.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { BatonCommand, CommandFailure } from '../command.js';
 import { planHandBack } from '../cutover/back.js';

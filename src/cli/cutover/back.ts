@@ -3,10 +3,10 @@
  * address, and node locks keep the other nodes from taking the addresses.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIdOn } from '../../core/takeover/floating-interfaces.js';
+import { addressIdOn } from '../../core/takeover/floating/floating-interfaces.js';
 import { readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
 import type { NodeStatus } from '../../core/status.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { whileHandingBack } from '../../daemon/hooks/keepalived-handover.js';
 import { type HostNic, listHostNics } from '../../host/host.js';

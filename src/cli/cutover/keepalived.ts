@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { parseAddress } from '../../config/values/address.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import {
   KEEPALIVED_CONFIG,
   keepalivedConfigHas,

@@ -3,7 +3,7 @@ import { isRoutedNet } from '../../core/configured/routed.js';
 import { onTheHost } from '../../host/container.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
-import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
+import { NIC_SYSCTLS } from '../../core/takeover/host/settings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { diagnoseBlindPorts } from './blind-ports.js';
 import type { Diagnosis } from './diagnosis.js';

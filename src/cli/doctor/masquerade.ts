@@ -1,6 +1,6 @@
 /** Finds firewall rules that translate a gateway's connections to the node's own address instead of a virtual IP. */
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { readFileOrNull } from '../../host/host-files.js';
 import { commandOutput } from './command-output.js';
 import type { Diagnosis } from './diagnosis.js';

@@ -6,7 +6,7 @@ import { endpointOfCheck, loopbackAddresses } from '../../config/model/check-end
 import { mentionInCheck } from '../../config/model/node-mention.js';
 import { shellQuote } from '../../config/shell-quote.js';
 import { findProgram, splitCommandLine } from '../../config/values/command-line.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
 

@@ -1,7 +1,7 @@
 /** The checks that `baton init` and `baton join` make before they start batond. Each throws `CommandFailure`. */
 import type { Cluster } from '../../config/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { holdsClusterState } from '../../daemon/revisions/stored-config.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import { checkHostAndFiles } from '../../host/host-check.js';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { floatingAddresses, floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
 import { withZone } from '../../core/wire/ip.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';

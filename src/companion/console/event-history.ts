@@ -3,7 +3,7 @@
  * and the events that those nodes reported. All times are on the clock of the daemon that currently runs on this node.
  */
 import type { JournalLine } from '../../client/document.js';
-import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { statusToInitialEvents } from '../../simulation/replay/initial-events.js';
 import type { NodeStatus } from '../../core/status.js';
 import { MAX_EVENTS_PER_PEER } from './peer-protocol.js';

@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterKeys } from '../../config/key.js';
-import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { PeerRoute } from './peer-rpc.js';

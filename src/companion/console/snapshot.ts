@@ -11,8 +11,8 @@ import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
-import { onlyMonitors } from '../../core/takeover/involvement.js';
-import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import { onlyMonitors } from '../../core/takeover/host/involvement.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import type { Ms } from '../../core/input.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 

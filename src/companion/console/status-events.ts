@@ -2,7 +2,7 @@
  * Derives events from the differences between two status snapshots. A node's event log does not cover locks, or the
  * NICs and packages of other nodes, but its status does.
  */
-import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import type { NodeStatus } from '../../core/status.js';
 import { UNKNOWN_STATE, nicHealthAndReason, packageDisplayState } from './snapshot.js';
 

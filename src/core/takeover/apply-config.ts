@@ -15,21 +15,25 @@ import { addressesBlockedByConfigChange } from '../membership/leases/lease-confi
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';
 import type { NodeEnvironment } from '../environment.js';
-import { findFloatingAddress, floatingAddressIds } from './floating-address.js';
+import { findFloatingAddress, floatingAddressIds } from './floating/floating-address.js';
 import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
 import { initializePackageJobs } from './floating/job.js';
 import { kernelAddressLookup } from './floating/placing.js';
-import { addressOnNic, routeOnNic } from './identity.js';
-import { ownedResourcesAfterSteps } from './owned-resources.js';
+import { addressOnNic, routeOnNic } from './nic-config/identity.js';
+import { ownedResourcesAfterSteps } from './host/owned-resources.js';
 import { macTestAlarmKey } from './mac/mac-test.js';
-import { primaryAndStandbyNics } from './own-nets.js';
-import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
+import { primaryAndStandbyNics } from './host/own-nets.js';
+import { floatingInterfaceNames, addressIdOn } from './floating/floating-interfaces.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
 import { adoptMonitoringSettings } from './program/monitoring.js';
 import { findProgramOfRun, programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
 import { forgetRelays } from './relay/relay.js';
-import { buildSavedFloatingAddresses, listSuppliedAddresses, ownedResourcesIncludingPending } from './run-record.js';
+import {
+  buildSavedFloatingAddresses,
+  listSuppliedAddresses,
+  ownedResourcesIncludingPending,
+} from './daemon-run/run-record.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
 import { initialNetState, type NetState } from './switch/state.js';

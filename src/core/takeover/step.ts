@@ -9,7 +9,7 @@ import type { NodeEnvironment } from '../environment.js';
 import { logEvent } from './alarms.js';
 import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
 import type { TakeoverContext } from './context.js';
-import { parseOwnedResources, parseSavedNicFailoverState } from './earlier-run.js';
+import { parseOwnedResources, parseSavedNicFailoverState } from './daemon-run/earlier-run.js';
 import {
   applyInputToFloatingAddresses,
   adoptLeftoverFloatingAddresses,
@@ -22,18 +22,18 @@ import {
 } from './floating/floating.js';
 import { enableFirstClaimChecks } from './floating/first-claim.js';
 import { removeFormerFloatingAddresses, handleFormerAddressesRemoved } from './floating/former-config.js';
-import { withoutNicResources } from './owned-resources.js';
-import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './link-up.js';
+import { withoutNicResources } from './host/owned-resources.js';
+import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './host/link-up.js';
 import { removeStaleMacvlans, handleMacvlanChangeResult } from './mac/macvlan.js';
 import { targetInterfaceFor } from './mac/target-interface.js';
 import { applyInputToMacTests } from './mac/mac-test.js';
-import { netsAffectedByInput, primaryAndStandbyNics } from './own-nets.js';
-import { popPendingChange, hasPendingChange } from './pending-changes.js';
-import { floatingInterfaceNames, findFloatingAddressOn } from './floating-interfaces.js';
+import { netsAffectedByInput, primaryAndStandbyNics } from './host/own-nets.js';
+import { popPendingChange, hasPendingChange } from './host/pending-changes.js';
+import { floatingInterfaceNames, findFloatingAddressOn } from './floating/floating-interfaces.js';
 import { applyInputToPrograms } from './program/inputs.js';
 import { initialProviderState } from './provider/state.js';
-import { saveRunDirectoryRecord } from './run-record.js';
-import { handleSysctlResult, applyNicSysctls } from './apply-sysctls.js';
+import { saveRunDirectoryRecord } from './daemon-run/run-record.js';
+import { handleSysctlResult, applyNicSysctls } from './host/apply-sysctls.js';
 import { countDroppedInput, type TakeoverState } from './state.js';
 import {
   handleStopRequest,
@@ -41,7 +41,7 @@ import {
   endHandoverIfDue,
   advanceDaemonShutdown,
   nextShutdownStepAt,
-} from './stopping.js';
+} from './daemon-run/stopping.js';
 import { adoptNetAtStartup, cleanUpUnconfiguredNics } from './switch/adoption.js';
 import { finishNetChange, reconfigureFromScratch } from './switch/net-change.js';
 import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';

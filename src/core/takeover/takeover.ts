@@ -25,13 +25,13 @@ import { type Input, type Ms, isNicTrafficInput, type KeeperInput } from '../inp
 import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/leases/maintenance.js';
 import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
 import type { NodeEnvironment } from '../environment.js';
-import { isRelevantFrame } from './frame-filter.js';
+import { isRelevantFrame } from './announce/frame-filter.js';
 import type { PermissionToServePackages, PeerLookupAndMessaging, TakeoverContext } from './context.js';
 import { notePackagesServedByPeer } from './floating/first-claim.js';
 import { initializePackageJobs } from './floating/job.js';
 import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
 import { withholdsAddressAfterLinkLoss } from './floating/placing.js';
-import { netsAffectedByInput } from './own-nets.js';
+import { netsAffectedByInput } from './host/own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
 import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';

@@ -8,7 +8,7 @@ import { memoizeByObject } from '../../core/base/computed-once.js';
 import { compareVersions, type Placement } from '../../core/membership/replication/cluster-state.js';
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';
-import { routableAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { routableAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 
 /** A package whose connections are reset when it moves. */
 export interface ResetPackage {

@@ -15,10 +15,10 @@ import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/
 import { WorkerPort } from '../../../drivers/linux/runtime/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
-import { floatingInterfaceNames, gateScope } from '../../core/takeover/floating-interfaces.js';
-import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
+import { floatingInterfaceNames, gateScope } from '../../core/takeover/floating/floating-interfaces.js';
+import { OBSERVED_SYSCTLS } from '../../core/takeover/host/settings.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import { startBundledThread } from '../bundled.js';

@@ -2,7 +2,7 @@
 import type { Package } from '../../config/cluster.js';
 import type { HookState } from '../../config/model/hook.js';
 import type { Node } from '../../core/node.js';
-import { findFloatingAddressOn } from '../../core/takeover/floating-interfaces.js';
+import { findFloatingAddressOn } from '../../core/takeover/floating/floating-interfaces.js';
 import { hasReleasedAddresses } from '../connections/reset-conditions.js';
 
 export type ObservedNode = Pick<Node, 'state' | 'cluster' | 'options' | 'healthFor'>;

@@ -6,7 +6,7 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { isGateOpenFor, usesGate } from '../../core/takeover/floating/gate-request.js';
 import { isJobServing } from '../../core/takeover/floating/job.js';
 import { ProbeListener } from './probe-listener.js';

@@ -5,8 +5,8 @@
 import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
-import { gateScope } from '../../core/takeover/floating-interfaces.js';
+import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
+import { gateScope } from '../../core/takeover/floating/floating-interfaces.js';
 import { listHostNics } from '../../host/host.js';
 import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import { findOwnNode } from '../../host/own-node.js';

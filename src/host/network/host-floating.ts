@@ -9,7 +9,7 @@ import {
   floatingAddressesOfPackage,
   type FloatingAddress,
   findFloatingAddress,
-} from '../../core/takeover/floating-address.js';
+} from '../../core/takeover/floating/floating-address.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';
 

@@ -1,6 +1,6 @@
 /** Finds the virtual IPs that keepalived is serving on this host, which baton must neither block nor remove. */
-import type { FloatingAddress } from '../../core/takeover/floating-address.js';
-import { findFloatingAddressOn, type NodeConfig } from '../../core/takeover/floating-interfaces.js';
+import type { FloatingAddress } from '../../core/takeover/floating/floating-address.js';
+import { findFloatingAddressOn, type NodeConfig } from '../../core/takeover/floating/floating-interfaces.js';
 import { withZone } from '../../core/wire/ip.js';
 import { readGatedAddresses } from './host-gate.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import type { HostNic } from '../host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';

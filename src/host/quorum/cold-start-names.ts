@@ -2,7 +2,7 @@
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
 import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import { parseAddress } from '../../config/values/address.js';
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
 import { readFileOrNull } from '../host-files.js';
 import type { DnsNameFinding } from '../network/name-readiness.js';
 import { isPlugAddress } from './fence-findings.js';

@@ -6,7 +6,7 @@ import { formatLossRatio } from '../../core/reporting/loss-text.js';
 import { advised } from '../alarm/entry.js';
 import { faultObservation, locationText } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
-import { onlyMonitors } from '../../core/takeover/involvement.js';
+import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 const TRAFFIC_STAYS = {

@@ -5,7 +5,7 @@ import type { ClusterState, OperatorOverrides } from '../../core/membership/repl
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { pingTargetsOf } from '../../core/configured/routed.js';
 import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';

@@ -1,6 +1,6 @@
 import type { SimulatedRouter } from '../../../drivers/simulator/network/router.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

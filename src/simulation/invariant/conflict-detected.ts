@@ -2,7 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 

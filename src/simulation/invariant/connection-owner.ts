@@ -4,7 +4,7 @@ import type { Packet, PacketTrace, TrafficEvent } from '../../../drivers/simulat
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { RELAY_LINGER_MS } from '../../core/io/relay.js';
-import { findFloatingAddress } from '../../core/takeover/floating-address.js';
+import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
 /** The longest linger time, allowing for the kernel's late expiry and for clock drift. */

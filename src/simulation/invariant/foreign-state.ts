@@ -1,6 +1,6 @@
-import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/identity.js';
-import { requiredMacvlans } from '../../core/takeover/floating-interfaces.js';
+import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
+import { requiredMacvlans } from '../../core/takeover/floating/floating-interfaces.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { Address, Input } from '../../core/input.js';

@@ -6,8 +6,8 @@ import {
   floatingAddressesOfPackage,
   type FloatingAddress,
   findFloatingAddress,
-} from '../../core/takeover/floating-address.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/identity.js';
+} from '../../core/takeover/floating/floating-address.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
 import { hasProgramFailedOrExited, isRunInProgress, programsOfPackage } from '../../core/takeover/program/stack.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 

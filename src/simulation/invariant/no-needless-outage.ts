@@ -4,7 +4,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
-import { findFloatingAddress } from '../../core/takeover/floating-address.js';
+import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import { macvlanName } from '../../core/wire/macvlan.js';
 import { requireClusterNode } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';

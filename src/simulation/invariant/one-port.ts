@@ -1,6 +1,6 @@
 import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { Ms } from '../../core/input.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 

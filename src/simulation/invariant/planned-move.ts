@@ -1,7 +1,7 @@
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /** The longest downtime of a planned move, in the simulator or on a real kernel and under any load. */

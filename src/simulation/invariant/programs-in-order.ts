@@ -4,7 +4,7 @@ import type { Action, RunProgramAction } from '../../core/action.js';
 import type { Package } from '../../config/cluster.js';
 import type { Input, Ms, ProgramRun } from '../../core/input.js';
 import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { TrackedProgramRun } from '../../core/takeover/program/state.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { relaySource } from './scripts-exclusive.js';

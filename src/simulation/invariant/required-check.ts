@@ -2,7 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { totalMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';

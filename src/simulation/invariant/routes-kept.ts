@@ -1,7 +1,7 @@
 import { isConfiguredRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms, Route } from '../../core/input.js';
-import { onlyMonitors } from '../../core/takeover/involvement.js';
+import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import { isSubstituteRoute, originalRoute } from '../../core/takeover/switch/substitute-routes.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { maxKernelChangeMs } from './bounds.js';

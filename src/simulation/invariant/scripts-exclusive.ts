@@ -1,7 +1,7 @@
 import type { Action } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Input } from '../../core/input.js';
-import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import type { LocalPackageState } from '../../core/environment.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';

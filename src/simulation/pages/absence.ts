@@ -1,16 +1,7 @@
 /** Finds the periods in which a node's daemon was not running or was frozen, for which its chart lanes have no data. */
 import type { Ms } from '../../core/input.js';
-import type { JournalEntry } from '../../core/status.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import type { FaultPeriod } from './part.js';
-
-export type NodeLogEntry = JournalEntry & { node: string };
-
-export interface DaemonDowntimePeriod {
-  node: string;
-  fromMs: Ms;
-  toMs: Ms;
-  text: 'no power' | 'daemon killed' | 'daemon stopped' | 'daemon restarts' | 'daemon frozen' | 'nothing recorded';
-}
 
 /** The label for each fault that ends the daemon until it is started again. */
 const ABSENCE_LABELS = {

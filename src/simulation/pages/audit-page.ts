@@ -7,18 +7,18 @@ import type { AuditResult } from '../what-if/audit.js';
 import { revealsSinglePointOfFailure } from '../what-if/finding.js';
 import { physicalNicName } from '../what-if/components.js';
 import type { FailureEffect, AuditCaseResult } from '../what-if/audit-case.js';
-import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
 import { colorNameForNode } from '../../render/html/palette.js';
 import {
   diagramElementKey,
-  diagramElementsAffectedBy,
   type TopologyDiagramElement,
   type DiagramElementMark,
-} from './part.js';
-import { formatDurationLabel } from './format-time.js';
-import { renderTopology } from './topology.js';
+} from '../../render/charts/diagram-element.js';
+import { diagramElementsAffectedBy } from './part.js';
+import { formatDurationLabel } from '../../render/charts/format-time.js';
+import { renderTopology } from '../../render/charts/topology.js';
 
 /** Returns the audit report as one self-contained HTML page. */
 export function renderAuditReport(audit: AuditResult): string {

@@ -3,7 +3,7 @@ import type { ScenarioReport } from '../report.js';
 import { markup, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
-import { formatDurationLabel } from './format-time.js';
+import { formatDurationLabel } from '../../render/charts/format-time.js';
 
 export interface IndexedScenarioRun {
   report: ScenarioReport;

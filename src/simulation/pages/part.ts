@@ -1,28 +1,12 @@
 /** Identifies the parts of the topology diagram that faults affect, and the resulting state of each part. */
 import type { Ms } from '../../core/input.js';
 import { cableFaultDurationMs, parseFault, type Fault } from '../../../drivers/scenario/fault.js';
-
-export type TopologyDiagramElement =
-  | { kind: 'cable' | 'nic'; node: string; nic: string }
-  | { kind: 'node'; name: string }
-  | { kind: 'switch' | 'trunk' | 'client'; name: string }
-  | { kind: 'arbiter'; name?: string }
-  | { kind: 'serial' };
-
-/** Returns a unique key for the part, by which the diagram looks up its marks. */
-export function diagramElementKey(part: TopologyDiagramElement): string {
-  switch (part.kind) {
-    case 'cable':
-    case 'nic':
-      return `${part.kind} ${part.node}.${part.nic}`;
-    case 'arbiter':
-      return part.name === undefined ? 'arbiter' : `arbiter ${part.name}`;
-    case 'serial':
-      return 'serial';
-    default:
-      return `${part.kind} ${part.name}`;
-  }
-}
+import {
+  diagramElementKey,
+  type DiagramElementMark,
+  type TopologyDiagramElement,
+} from '../../render/charts/diagram-element.js';
+import type { ChartedScenarioStep } from '../../render/charts/chart.js';
 
 const AT_THE_NIC: readonly Fault['fault'][] = ['admin-down', 'ifdown', 'delete', 'rename', 'manager', 'add-address'];
 
@@ -77,12 +61,6 @@ export interface FaultPeriod {
   to: Ms;
 }
 
-export interface ChartedScenarioStep {
-  at: Ms;
-  kind: 'fault' | 'heal' | 'do';
-  what: string;
-}
-
 /** Returns the period of each fault. Steps are numbered from 1, including heals and commands. */
 export function buildFaultPeriods(before: readonly string[], acts: readonly ChartedScenarioStep[]): FaultPeriod[] {
   const all: FaultPeriod[] = before.map((what) => createFaultPeriod(null, what, -Infinity));
@@ -100,19 +78,6 @@ function createFaultPeriod(number: number | null, what: string, from: Ms): Fault
   const fault = parseFault(what);
   const isMomentary = MOMENTARY.includes(fault.fault) || cableFaultDurationMs(fault) > 0;
   return { number, what, fault, from, to: isMomentary ? from : Infinity };
-}
-
-/** The mark of a part on the topology diagram. */
-export interface DiagramElementMark {
-  /**
-   * `broken` means still failed at the end, `repaired` working again, `single` a single point of failure, and `noted` only
-   * mentioned.
-   */
-  state: 'broken' | 'repaired' | 'single' | 'noted';
-  /** The short labels on the diagram, such as the numbers of steps or table rows. */
-  badges: string[];
-  /** The full text for the tooltip. */
-  text: string;
 }
 
 export function buildFaultMarks(all: readonly FaultPeriod[]): Map<string, DiagramElementMark> {

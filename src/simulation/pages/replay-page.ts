@@ -9,21 +9,21 @@ import { describeClockAlignment } from '../replay/clock.js';
 import { describeReplayLimitations, requestText } from '../replay/wording.js';
 import { findOwnerOverlaps } from '../replay/recorded-owners.js';
 import type { ReplayReport } from '../replay/replay.js';
-import type { DaemonDowntimePeriod } from './absence.js';
-import { renderChart } from './chart.js';
+import type { DaemonDowntimePeriod } from '../../render/charts/node-history.js';
+import { renderChart } from '../../render/charts/chart.js';
 import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
 import { buildLanes, type ChartLanes } from './scenario-lanes.js';
 import { markup, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
 import {
   diagramElementKey,
-  type ChartedScenarioStep,
   type TopologyDiagramElement,
   type DiagramElementMark,
-} from './part.js';
-import { formatDurationLabel, formatScenarioTime } from './format-time.js';
+} from '../../render/charts/diagram-element.js';
+import type { ChartedScenarioStep } from '../../render/charts/chart.js';
+import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
 import { renderTimeline } from './timeline.js';
-import { renderTopology } from './topology.js';
+import { renderTopology } from '../../render/charts/topology.js';
 
 /** Returns the replay report as one self-contained HTML page. */
 export function renderReplayReport(report: ReplayReport): string {

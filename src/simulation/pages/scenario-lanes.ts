@@ -1,10 +1,11 @@
 /** Converts a scenario report to chart lanes: first the cluster, then each node. */
 import type { Ms } from '../../core/input.js';
 import type { ScenarioReport } from '../report.js';
-import { findDaemonDowntimePeriods, type DaemonDowntimePeriod, type NodeLogEntry } from './absence.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
+import { findDaemonDowntimePeriods } from './absence.js';
 import { coordinatorLane, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
-import type { LaneGroup } from './lane.js';
-import { buildNodeLaneGroup } from './node-lanes.js';
+import type { LaneGroup } from '../../render/charts/lane.js';
+import { buildNodeLaneGroup } from '../../render/charts/node-lanes.js';
 import { colorNameForNode, type PaletteColorName } from '../../render/html/palette.js';
 import { buildFaultPeriods, type FaultPeriod } from './part.js';
 

@@ -4,16 +4,16 @@
  */
 import type { Ms } from '../../core/input.js';
 import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
-import { renderChart } from './chart.js';
+import { renderChart } from '../../render/charts/chart.js';
 import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
 import { buildScenarioLanes, type ScenarioLanes } from './scenario-lanes.js';
 import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
 import { buildFaultMarks } from './part.js';
-import { formatDurationLabel, formatScenarioTime } from './format-time.js';
+import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
 import { renderTimeline } from './timeline.js';
-import { renderTopology } from './topology.js';
+import { renderTopology } from '../../render/charts/topology.js';
 
 type Act = ScenarioReport['acts'][number];
 

@@ -4,12 +4,12 @@
  */
 import { isEventUsedFor } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/input.js';
-import { renderChart } from './chart.js';
+import { renderChart } from '../../render/charts/chart.js';
 import type { ChartLanes } from './scenario-lanes.js';
-import type { TimelineLane } from './lane.js';
+import type { TimelineLane } from '../../render/charts/lane.js';
 import { markup, type Markup } from '../../render/html/markup.js';
-import type { ChartedScenarioStep } from './part.js';
-import { formatDurationLabel } from './format-time.js';
+import type { ChartedScenarioStep } from '../../render/charts/chart.js';
+import { formatDurationLabel } from '../../render/charts/format-time.js';
 
 /** The maximum number of zoomed views. More would make the page slow to open. */
 export const ZOOM_VIEWS_MAX = 24;

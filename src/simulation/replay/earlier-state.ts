@@ -15,7 +15,7 @@ import type { Ms } from '../../core/base/time.js';
 import { newSession } from '../../core/health/sessions/session.js';
 import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
-import type { SysctlChange } from '../../core/takeover/settings.js';
+import type { SysctlChange } from '../../core/takeover/host/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
 import { convertFlatNets } from './flat-nets.js';
 import { convertFlatTargets } from './flat-targets.js';

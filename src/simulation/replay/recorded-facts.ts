@@ -2,7 +2,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/io/recording.js';
-import { floatingAddressIds } from '../../core/takeover/floating-address.js';
+import { floatingAddressIds } from '../../core/takeover/floating/floating-address.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import type { Ms } from '../../core/input.js';
 import type { GateRelay } from '../../core/io/relay.js';

@@ -3,9 +3,9 @@ import { prefixContains, parseAddress } from '../../config/values/address.js';
 import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { inferWiring, pingTargetAddresses, type NetworkSegment } from '../what-if/wiring.js';
-import type { ScenarioLayout, ScenarioLayoutNic } from '../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../render/charts/site-layout.js';
 
 export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
   const { segments } = inferWiring(cluster);

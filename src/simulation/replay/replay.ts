@@ -15,7 +15,7 @@ import type { RecordedInput } from '../../core/io/recording.js';
 import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { OperatorRequest } from '../../core/request.js';
-import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import type { InvariantName } from '../invariant/invariant.js';
 import { alignRecordingClocks, INPUTS_PER_PROGRESS_REPORT, type CrossNodeClockAlignment } from './clock.js';
 import { RecordingPlayer, type ReplayDifference } from './player.js';

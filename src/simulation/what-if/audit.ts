@@ -2,7 +2,8 @@
  * Implements `baton audit`, which simulates every single fault, and with `double` every pair. It reports what breaks
  * and how to fix it.
  */
-import { describeScenarioLayout, type ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
+import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 import { collectAuditWarnings } from './warnings.js';
 import { SimulationError } from './fault-error.js';
 import { findSinglePointsOfFailure, revealsSinglePointOfFailure, type AuditFinding } from './finding.js';

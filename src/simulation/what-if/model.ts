@@ -11,7 +11,7 @@ import {
   nodesHostingArbiter,
 } from '../../core/configured/arbiter-location.js';
 import type { Ms } from '../../core/input.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
 import type { WhatIfClusterInput } from './situation.js';

@@ -1,6 +1,6 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
 import type { Ms } from '../../core/input.js';
-import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ScenarioReport } from '../report.js';
 import { deadServiceOutage, serviceFailureTimes } from './dead-service.js';
 import { translatedAddresses } from './routing.js';

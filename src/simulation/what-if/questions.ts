@@ -7,7 +7,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { preferredNode } from '../../core/placement/candidates/priorities.js';
-import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { maxHealthCheckDetectionMs, reproduceClusterState } from './reproduce-state.js';
 import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';

@@ -8,7 +8,7 @@ import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import { clientNetsByPackage } from '../../core/configured/client-nets.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
 
 type Topology = Scenario['topology'];

@@ -17,7 +17,7 @@ import { summarizeEvent } from '../../../src/companion/console/view/event-summar
 import { computeHealthBanner } from '../../../src/companion/console/view/banner.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { inferWiring } from '../../../src/simulation/what-if/wiring.js';
-import { timeOfDayAxis } from '../../../src/simulation/pages/time-axis.js';
+import { timeOfDayAxis } from '../../../src/render/charts/time-axis.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';

@@ -7,9 +7,9 @@
 import type { Action, KernelNetworkChange } from '../../../src/core/action.js';
 import { samePrefix } from '../../../src/core/wire/ip.js';
 import type { Address, Input, Neighbour, NicObservation, Route, KernelStepFailure } from '../../../src/core/input.js';
-import { canonicalRouteText } from '../../../src/core/takeover/identity.js';
-import { routeKey } from '../../../src/core/takeover/identity.js';
-import { addressKey } from '../../../src/core/takeover/identity.js';
+import { canonicalRouteText } from '../../../src/core/takeover/nic-config/identity.js';
+import { routeKey } from '../../../src/core/takeover/nic-config/identity.js';
+import { addressKey } from '../../../src/core/takeover/nic-config/identity.js';
 
 const SECONDARY = 0x01;
 const TENTATIVE = 0x40;

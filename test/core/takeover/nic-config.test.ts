@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isSameNicConfig, type NicConfig } from '../../../src/core/takeover/nic-config.js';
+import { isSameNicConfig, type NicConfig } from '../../../src/core/takeover/nic-config/nic-config.js';
 
 const empty: NicConfig = { at: 5, addresses: [], routes: [], neighbours: [], groups: [] };
 const address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 } as const;

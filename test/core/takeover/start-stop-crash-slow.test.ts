@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { sortedJson } from '../../../src/core/takeover/identity.js';
-import type { SavedNicFailoverState } from '../../../src/core/takeover/earlier-run.js';
+import { sortedJson } from '../../../src/core/takeover/nic-config/identity.js';
+import type { SavedNicFailoverState } from '../../../src/core/takeover/daemon-run/earlier-run.js';
 import { ModelKernel } from './model-kernel.js';
 import { initialTakeoverState } from '../../../src/core/takeover/state.js';
 import { WorkerKilled, makeTypicalKernel, SETTINGS_AT_BOOT, TakeoverBench } from './bench.js';

@@ -12,7 +12,7 @@ import { PlannedMoveInvariant } from '../../../src/simulation/invariant/planned-
 import { RoutesPreservedInvariant } from '../../../src/simulation/invariant/routes-kept.js';
 import { StationaryAddressInvariant } from '../../../src/simulation/invariant/stationary-stays.js';
 import type { Input } from '../../../src/core/input.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../../src/core/takeover/identity.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../../src/core/takeover/nic-config/identity.js';
 import { makeClusterState, webPlacedOn, makeVersion } from '../../core/membership/bench.js';
 import { fakeAddress, FakeFacts, createStateMachine, startedInput, eventFrom } from './fake-facts.js';
 

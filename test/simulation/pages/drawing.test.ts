@@ -1,9 +1,9 @@
 /** Tests the time axis, the flags and the topology layout. */
 import { describe, expect, it } from 'vitest';
-import { renderChart, truncateToWidth, PLOT_WIDTH_PX } from '../../../src/simulation/pages/chart.js';
-import { formatDurationLabel, formatScenarioTime } from '../../../src/simulation/pages/format-time.js';
-import { assignNonOverlappingMarkerRows, timeAxis } from '../../../src/simulation/pages/time-axis.js';
-import { wideLayout, type Box } from '../../../src/simulation/pages/topology-layout.js';
+import { renderChart, truncateToWidth, PLOT_WIDTH_PX } from '../../../src/render/charts/chart.js';
+import { formatDurationLabel, formatScenarioTime } from '../../../src/render/charts/format-time.js';
+import { assignNonOverlappingMarkerRows, timeAxis } from '../../../src/render/charts/time-axis.js';
+import { wideLayout, type Box } from '../../../src/render/charts/topology-layout.js';
 import { listScenarios, loadScenario } from '../../../src/simulation/load.js';
 import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 

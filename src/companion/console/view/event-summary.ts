@@ -1,7 +1,7 @@
 /** Turns an event into a sentence and a color for the web console. */
 import { hasTrait, isEventUsedFor } from '../../../core/event-catalog.js';
 import { isCriticalAlarmCode } from '../../../render/alarm/catalog.js';
-import type { NodeLogEntry } from '../../../simulation/pages/absence.js';
+import type { NodeLogEntry } from '../../../render/charts/node-history.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';
 import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';

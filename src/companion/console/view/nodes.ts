@@ -7,7 +7,7 @@ import { formatSpeed, switchPortsOf } from '../../../render/text/link-words.js';
 import { pluralize } from '../../../render/text/words.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
-import type { ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
 import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
 import {

@@ -1,19 +1,19 @@
 /** Renders the same timeline lanes as the HTML reports, for a time range within the last hour. */
 import { catalogEntry, isCriticalAlarmCode } from '../../../render/alarm/catalog.js';
 import { pluralize } from '../../../render/text/words.js';
-import type { DaemonDowntimePeriod, NodeLogEntry } from '../../../simulation/pages/absence.js';
-import { renderChart } from '../../../simulation/pages/chart.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../../render/charts/node-history.js';
+import { renderChart } from '../../../render/charts/chart.js';
 import {
   LaneSegmentBuilder,
   type TimelineLane,
   type LaneGroup,
   type LaneSegment,
   type LaneState,
-} from '../../../simulation/pages/lane.js';
+} from '../../../render/charts/lane.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
-import { buildNodeLaneGroup } from '../../../simulation/pages/node-lanes.js';
+import { buildNodeLaneGroup } from '../../../render/charts/node-lanes.js';
 import type { PaletteColorName } from '../../../render/html/palette.js';
-import { timeOfDayAxis } from '../../../simulation/pages/time-axis.js';
+import { timeOfDayAxis } from '../../../render/charts/time-axis.js';
 import type { Ms } from '../../../core/input.js';
 import { healthDisplayState, UNKNOWN_STATE, stateLabel, type ConsoleSnapshot } from '../snapshot.js';
 import type { TimelineRequest } from '../protocol.js';

@@ -2,7 +2,7 @@
 import { pingTargetsOf } from '../../../core/configured/routed.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import type { ClusterNode } from '../../../config/cluster.js';
-import type { ScenarioLayout, ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
 import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
 
 export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {

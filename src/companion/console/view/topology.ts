@@ -9,9 +9,9 @@ import {
   diagramElementKey,
   type TopologyDiagramElement,
   type DiagramElementMark,
-} from '../../../simulation/pages/part.js';
-import { renderTopology, type TopologyData } from '../../../simulation/pages/topology.js';
-import type { ScenarioLayout } from '../../../../drivers/scenario/scenario-layout.js';
+} from '../../../render/charts/diagram-element.js';
+import { renderTopology, type TopologyData } from '../../../render/charts/topology.js';
+import type { ScenarioLayout } from '../../../render/charts/site-layout.js';
 import {
   hasFewNodes,
   nicDisplayState,

@@ -66,7 +66,7 @@ function hasRequiredLink(context: MembershipContextWithoutActions, health: Healt
 
 /** Rules O1 and O11: returns whether this node must not lead without its peer, because it may be the isolated one. */
 export function mayBeCutOff(context: MembershipContextWithoutActions, health: HealthPort): boolean {
-  const { env, state, now } = context;
+  const { state, now } = context;
   if (!hasRequiredLink(context, health)) return true;
   const isLeading = state.election.role === 'coordinator';
   // To begin leading, a node needs a recent reply.

@@ -7,12 +7,12 @@
 import type { Ms } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
-import { type AddressClaim, isOwnMac } from '../claim.js';
+import { type AddressClaim, isOwnMac } from './claim.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating-address.js';
-import { findFloatingAddressOn } from '../floating-interfaces.js';
-import { packageEpochIfAllowedToServe } from '../serving-permission.js';
-import { activeNicForNet, netsOfNic } from '../own-nets.js';
+import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating/floating-address.js';
+import { findFloatingAddressOn } from '../floating/floating-interfaces.js';
+import { packageEpochIfAllowedToServe } from '../floating/serving-permission.js';
+import { activeNicForNet, netsOfNic } from '../host/own-nets.js';
 import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announce.js';
 import { sendConflictProbe } from './conflict-probe.js';
 import { isWithinProbeRate } from './peer-probe.js';

@@ -10,8 +10,8 @@
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Ms } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
-import type { FloatingAddress } from '../floating-address.js';
-import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import type { FloatingAddress } from '../floating/floating-address.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { runningAddressesOnNet } from './refresh.js';
 
 /** The interval between probes for one address, if there are only a few. */

@@ -7,10 +7,10 @@ import { neighborProbeFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeResult, type AddressProbeRequest } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
-import { type AddressClaim, ownMacs } from '../claim.js';
+import { type AddressClaim, ownMacs } from './claim.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress } from '../floating-address.js';
-import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { findFloatingAddress } from '../floating/floating-address.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { countDroppedInput } from '../state.js';
 import type { AddressProbesForPeersState } from './state.js';
 

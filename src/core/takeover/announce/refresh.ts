@@ -8,8 +8,8 @@ import { NEVER } from '../../health/state.js';
 import type { ReachabilityState } from '../../reachability/state.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import type { TakeoverContext } from '../context.js';
-import { type FloatingAddress, floatingAddressesOfPackageOnNet, floatingNets } from '../floating-address.js';
-import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { type FloatingAddress, floatingAddressesOfPackageOnNet, floatingNets } from '../floating/floating-address.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { announceOnce, startAnnouncementBurst } from './announce.js';
 import type { PeriodicAnnouncementSchedule } from './state.js';
 

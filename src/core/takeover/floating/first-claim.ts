@@ -21,17 +21,17 @@ import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { arpFramesAllowedAt, countArpFrames } from '../announce/arp-budget.js';
 import { isWithinProbeRate } from '../announce/peer-probe.js';
-import { isOtherOwnMac, isOwnMac } from '../claim.js';
+import { isOtherOwnMac, isOwnMac } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
 import {
   findFloatingAddress,
   type FloatingAddress,
   floatingAddressesOfPackage,
   nicAddressKey,
-} from '../floating-address.js';
-import { floatingInterfaceNames, addressIdOn } from '../floating-interfaces.js';
-import { activeNicForNet, findNetConfig } from '../own-nets.js';
-import { hasValidLease, isPlacedHere } from '../serving-permission.js';
+} from './floating-address.js';
+import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
+import { hasValidLease, isPlacedHere } from './serving-permission.js';
 import type { FirstClaimProbe, FirstClaimsState } from './state.js';
 
 const PROBE_INTERVAL_MS: Ms = 100;

@@ -31,7 +31,7 @@ import {
 } from '../announce/address-conflict.js';
 import { probeForConflicts } from '../announce/conflict-probe.js';
 import { handleProbeResult, advanceAddressVerification, verificationDeadline } from '../announce/verification.js';
-import { parseAddressClaim } from '../claim.js';
+import { parseAddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
 import {
   floatingAddressesOfPackage,
@@ -39,14 +39,14 @@ import {
   floatingAddresses,
   isAddedByBaton,
   nicAddressKey,
-} from '../floating-address.js';
+} from './floating-address.js';
 import { forgetMacvlan, macvlansDeadline, reconcileMacvlans } from '../mac/macvlan.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
 import { startOrEndMacReachabilityTests, advanceMacTests, macTestsDeadline } from '../mac/mac-test.js';
-import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from '../serving-permission.js';
-import { activeNicForNet } from '../own-nets.js';
-import { hasPendingChange } from '../pending-changes.js';
-import { requiredMacvlans, floatingInterfaceNames, findFloatingAddressOn } from '../floating-interfaces.js';
+import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from './serving-permission.js';
+import { activeNicForNet } from '../host/own-nets.js';
+import { hasPendingChange } from '../host/pending-changes.js';
+import { requiredMacvlans, floatingInterfaceNames, findFloatingAddressOn } from './floating-interfaces.js';
 import { advancePrograms, nextProgramDeadline } from '../program/lifecycle.js';
 import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
 import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';

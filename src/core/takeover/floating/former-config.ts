@@ -8,11 +8,11 @@ import { isMacvlanName } from '../../wire/macvlan.js';
 import type { Address } from '../../input.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { isFormerFloatingAddress } from '../former-address.js';
-import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../dependent-addresses.js';
-import { requestKernelChange } from '../pending-changes.js';
-import { floatingInterfaceNames, addressIdOn } from '../floating-interfaces.js';
-import { saveRunDirectoryRecord } from '../run-record.js';
+import { isFormerFloatingAddress } from '../daemon-run/former-address.js';
+import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
+import { requestKernelChange } from '../host/pending-changes.js';
+import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { CLOSED_GATE, usesGate } from './gate-request.js';
 
 /**

@@ -14,8 +14,8 @@ import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress, type FloatingAddress } from '../floating-address.js';
-import { routeKey } from '../identity.js';
+import { findFloatingAddress, type FloatingAddress } from './floating-address.js';
+import { routeKey } from '../nic-config/identity.js';
 
 const MAIN_TABLE = 254;
 const UNICAST = 1;

@@ -19,14 +19,14 @@ import { logEvent, recordDecision } from '../alarms.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
 import { startAddressVerification } from '../announce/verification.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, findFloatingAddress, type FloatingAddress } from '../floating-address.js';
+import { floatingAddressesOfPackage, findFloatingAddress, type FloatingAddress } from './floating-address.js';
 import {
   packageEpochIfAllowedToServe,
   hasValidLease,
   isPlacedHere,
   hasShutdownHandoverEnded,
-} from '../serving-permission.js';
-import { activeNicForNet } from '../own-nets.js';
+} from './serving-permission.js';
+import { activeNicForNet } from '../host/own-nets.js';
 import {
   areProgramsUp,
   hasProgramsToStopInOrder,

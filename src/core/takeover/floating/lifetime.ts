@@ -6,7 +6,7 @@
 import type { Address, Ms } from '../../input.js';
 import { MAINTENANCE_ADDRESS_LIFETIME_S } from '../../membership/leases/maintenance.js';
 import type { TakeoverContext } from '../context.js';
-import { FLOATING_LIFETIME_S } from '../floating-address.js';
+import { FLOATING_LIFETIME_S } from './floating-address.js';
 
 const RENEW_BELOW: Ms = 20_000;
 /**

@@ -20,17 +20,17 @@ import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { type FloatingAddress, floatingAddresses, nicAddressKey, floatingKernelAddress } from '../floating-address.js';
+import { type FloatingAddress, floatingAddresses, nicAddressKey, floatingKernelAddress } from './floating-address.js';
 import {
   detachRoutesFromLeavingSources,
   enablePromoteSecondaries,
   markSecondariesRemoved,
-} from '../dependent-addresses.js';
-import { hasFailedDad } from '../identity.js';
+} from '../nic-config/dependent-addresses.js';
+import { hasFailedDad } from '../nic-config/identity.js';
 import { targetInterfaceFor } from '../mac/target-interface.js';
-import { joinInterfaceFailover, requestKernelChange } from '../pending-changes.js';
-import { floatingInterfaceNames, addressIdOn, findFloatingAddressOn } from '../floating-interfaces.js';
-import { orphanedPrefixRoutes } from '../prefix-routes.js';
+import { joinInterfaceFailover, requestKernelChange } from '../host/pending-changes.js';
+import { floatingInterfaceNames, addressIdOn, findFloatingAddressOn } from './floating-interfaces.js';
+import { orphanedPrefixRoutes } from '../nic-config/prefix-routes.js';
 import { countDroppedInput } from '../state.js';
 import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import type { NetState } from '../switch/state.js';

@@ -10,8 +10,8 @@ import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import type { Ms, Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from '../floating-address.js';
-import { activeNicForNet } from '../own-nets.js';
+import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from './floating-address.js';
+import { activeNicForNet } from '../host/own-nets.js';
 import type { UnanswerableCause } from '../../reporting/alarm.js';
 
 const SUBNET_LENGTH_6 = 64;

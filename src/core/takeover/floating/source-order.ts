@@ -7,8 +7,8 @@ import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Address, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
-import { endangersSecondaries, isSecondary, isSecondaryOf } from '../dependent-addresses.js';
-import { findFloatingAddress } from '../floating-address.js';
+import { endangersSecondaries, isSecondary, isSecondaryOf } from '../nic-config/dependent-addresses.js';
+import { findFloatingAddress } from './floating-address.js';
 
 const SCOPE_GLOBAL = 0;
 

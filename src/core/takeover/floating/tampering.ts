@@ -7,7 +7,7 @@ import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import type { FloatingAddress } from '../floating-address.js';
+import type { FloatingAddress } from './floating-address.js';
 
 export function isRepairDelayed({ state, now }: TakeoverContext, { id }: FloatingAddress): boolean {
   return (state.floating.tampering[id]?.holdUntil ?? now) > now;

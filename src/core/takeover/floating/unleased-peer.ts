@@ -5,11 +5,11 @@
 import { ISOLATION } from '../../wire/health-flags.js';
 import { nodeOfMac } from '../announce/address-conflict.js';
 import { cancelAnnouncements } from '../announce/announce.js';
-import type { AddressClaim } from '../claim.js';
+import type { AddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage } from '../floating-address.js';
-import { findFloatingAddressOn } from '../floating-interfaces.js';
-import { activeNicForNet } from '../own-nets.js';
+import { floatingAddressesOfPackage } from './floating-address.js';
+import { findFloatingAddressOn } from './floating-interfaces.js';
+import { activeNicForNet } from '../host/own-nets.js';
 import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim.js';
 import { setJobState } from './job.js';
 

@@ -23,11 +23,11 @@ import { decodeMacTest, encodeMacTest, type MacTestMessage as TestWords } from '
 import type { Input, Ms } from '../../input.js';
 import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { parseAddressClaim } from '../claim.js';
+import { parseAddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
-import { type FloatingAddress, floatingAddresses, floatingMacs, isAddedByBaton } from '../floating-address.js';
-import { activeNicForNet, findNetConfig } from '../own-nets.js';
-import { floatingInterfaceNames, findFloatingAddressOn } from '../floating-interfaces.js';
+import { type FloatingAddress, floatingAddresses, floatingMacs, isAddedByBaton } from '../floating/floating-address.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
+import { floatingInterfaceNames, findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import { countDroppedInput } from '../state.js';
 import { isMacvlanInUse, isMacUnusedOnOtherNics } from './macvlan.js';
 import type { MacReachabilityTest, MacReachabilityTestsState } from './state.js';

@@ -17,10 +17,10 @@ import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { nicAddressKey } from '../floating-address.js';
+import { nicAddressKey } from '../floating/floating-address.js';
 import type { RequestedAddressChange } from '../floating/state.js';
-import { requestKernelChange } from '../pending-changes.js';
-import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating-interfaces.js';
+import { requestKernelChange } from '../host/pending-changes.js';
+import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import type { MacvlanState } from './state.js';
 
 const RETRY_FIRST: Ms = 100;

@@ -4,8 +4,8 @@
  */
 import { macvlanName } from '../../wire/macvlan.js';
 import type { TakeoverContext } from '../context.js';
-import type { FloatingAddress } from '../floating-address.js';
-import { activeNicForNet } from '../own-nets.js';
+import type { FloatingAddress } from '../floating/floating-address.js';
+import { activeNicForNet } from '../host/own-nets.js';
 import { isMacvlanPrepared } from './macvlan.js';
 import { macTestResult } from './mac-test.js';
 

@@ -11,8 +11,8 @@ import { PART_KIND } from '../../wire/part.js';
 import { encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
 import type { Ms } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingMacs } from '../floating-address.js';
-import { findNetConfig, netsOfNic } from '../own-nets.js';
+import { floatingMacs } from '../floating/floating-address.js';
+import { findNetConfig, netsOfNic } from '../host/own-nets.js';
 import { countDroppedInput } from '../state.js';
 import type { MacReachabilityTestsState } from './state.js';
 

@@ -9,7 +9,7 @@ import { programTimeoutMs, type ProgramTimeouts } from '../../placement/programs
 import type { ProgramStatus } from '../../status.js';
 import { clearTakeoverAlarm, logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage } from '../floating-address.js';
+import { floatingAddressesOfPackage } from '../floating/floating-address.js';
 import { hasProgramFailedOrExited, findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
 import { commandOfWaitingRoute } from './waiting-route.js';

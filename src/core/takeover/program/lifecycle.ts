@@ -11,7 +11,7 @@ import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { shouldRunWarmStandbyOnNode } from '../../placement/candidates/eligibility.js';
 import type { TakeoverContext } from '../context.js';
-import type { FloatingAddress } from '../floating-address.js';
+import type { FloatingAddress } from '../floating/floating-address.js';
 import {
   awaitedRelease,
   packageEpochIfAllowedToServe,
@@ -19,7 +19,7 @@ import {
   isMonitoringSuspended,
   isPlacedHere,
   hasShutdownHandoverEnded,
-} from '../serving-permission.js';
+} from '../floating/serving-permission.js';
 import { terminateRun, runProgramCommand, startProgram } from './commands.js';
 import { nextDeviceCheckAt } from './device.js';
 import {

@@ -9,7 +9,7 @@ import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../serving-permission.js';
+import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../floating/serving-permission.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { programStopDeferredUntil } from './lifecycle.js';
 import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';

@@ -6,8 +6,8 @@ import { memoizeByObject } from '../../base/computed-once.js';
 import type { Package } from '../../../config/cluster.js';
 import { isProgram } from '../../placement/programs.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, type FloatingAddress } from '../floating-address.js';
-import { isMonitoringSuspended } from '../serving-permission.js';
+import { floatingAddressesOfPackage, type FloatingAddress } from '../floating/floating-address.js';
+import { isMonitoringSuspended } from '../floating/serving-permission.js';
 import { mayBeRunningExclusiveProgram, findLeftoverProgram } from './leftovers.js';
 import {
   runsOfRemovedPrograms,

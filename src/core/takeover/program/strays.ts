@@ -12,7 +12,7 @@ import type { Ms } from '../../input.js';
 import type { ClusterState } from '../../membership/replication/cluster-state.js';
 import { logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { hasValidLease } from '../serving-permission.js';
+import { hasValidLease } from '../floating/serving-permission.js';
 import { stopStrayProgram } from './commands.js';
 import { isRunInProgress, programsOfPackage, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, StrayInstance } from './state.js';

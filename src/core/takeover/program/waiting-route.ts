@@ -7,8 +7,8 @@ import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { findPackage } from '../../base/lookup.js';
 import { isLinkLocal, samePrefix } from '../../wire/ip.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackageOnNet } from '../floating-address.js';
-import { primaryAndStandbyNics } from '../own-nets.js';
+import { floatingAddressesOfPackageOnNet } from '../floating/floating-address.js';
+import { primaryAndStandbyNics } from '../host/own-nets.js';
 import { findProgramOfRun } from './stack.js';
 import type { TrackedProgramRun } from './state.js';
 

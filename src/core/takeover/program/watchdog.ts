@@ -3,7 +3,7 @@ import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { hasValidLease } from '../serving-permission.js';
+import { hasValidLease } from '../floating/serving-permission.js';
 import { mayAnyExclusiveProgramBeRunning } from './leftovers.js';
 
 /** The watchdog is fed often, so that nearly its whole timeout is left for stopping the packages when the lease ends. */

@@ -13,7 +13,7 @@ import { formatStateVersion } from '../../membership/replication/cluster-state.j
 import type { ProviderAnswer } from '../../io/provider-command.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../base/back-off.js';
-import { saveRunDirectoryRecord } from '../run-record.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import type { ClaimState, ProviderTarget } from './state.js';
 

@@ -6,7 +6,7 @@ import type { HealthState } from '../../health/state.js';
 import type { Input, Ms } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { parseProviderAnswer } from '../../io/provider-command.js';
-import { saveRunDirectoryRecord } from '../run-record.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { beginClaim, failingAlarmKey, handleProviderAnswer, isConfirmed, runningEpoch, watchClosely } from './claim.js';
 import type { ProviderContext } from './context.js';
 import { startDueProviderCommands } from './pacing.js';

@@ -9,7 +9,7 @@ import type { PackageStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { routableAddressesOfPackage } from '../floating-address.js';
+import { routableAddressesOfPackage } from '../floating/floating-address.js';
 import { packageOfRelayId, relayId, type OutgoingRelay, type RelayState } from './state.js';
 
 const COUNT_INTERVAL_MIN_MS: Ms = 250;

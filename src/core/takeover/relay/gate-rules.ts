@@ -1,10 +1,10 @@
 /** Translates the relayed moves into the rules that the gate needs for them. */
 import type { GateRelay } from '../../io/relay.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, routableAddressesOfPackage } from '../floating-address.js';
+import { floatingAddressesOfPackage, routableAddressesOfPackage } from '../floating/floating-address.js';
 import { isJobServing, jobNeedsAddresses } from '../floating/job.js';
 import { areAddressesInPlace } from '../floating/placing.js';
-import { activeNicForNet, otherObservedNics } from '../own-nets.js';
+import { activeNicForNet, otherObservedNics } from '../host/own-nets.js';
 import { areProgramsUp } from '../program/start-order.js';
 import { isReturningSegments } from './reversal.js';
 import { relayId, type IncomingRelay, type OutgoingRelay } from './state.js';

@@ -9,8 +9,8 @@ import {
   type RelayPath,
 } from '../../wire/path-test.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddressOn } from '../floating-interfaces.js';
-import { activeNicForNet } from '../own-nets.js';
+import { findFloatingAddressOn } from '../floating/floating-interfaces.js';
+import { activeNicForNet } from '../host/own-nets.js';
 
 /** How long a node listens for test frames after a request. */
 export const LISTEN_MS: Ms = 2000;

@@ -4,7 +4,7 @@
  */
 import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { NicObservation, Route } from '../../input.js';
-import type { NicConfig } from '../nic-config.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 
 /**
  * The flag `RTNH_F_ONLINK` (linux/rtnetlink.h), with which the creator of a route asserts that its gateway is directly

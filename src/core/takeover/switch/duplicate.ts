@@ -7,8 +7,8 @@ import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { hasFailedDad, IFA_F_TENTATIVE } from '../identity.js';
-import { primaryAndStandbyNics } from '../own-nets.js';
+import { hasFailedDad, IFA_F_TENTATIVE } from '../nic-config/identity.js';
+import { primaryAndStandbyNics } from '../host/own-nets.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import type { NetState } from './state.js';
 

@@ -6,7 +6,7 @@
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Address, Ms, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
-import { addressKey, IFA_F_NODAD, IFA_F_TENTATIVE } from '../identity.js';
+import { addressKey, IFA_F_NODAD, IFA_F_TENTATIVE } from '../nic-config/identity.js';
 import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { KernelChangePlan } from './plan-draft.js';
 import type { NetState } from './state.js';

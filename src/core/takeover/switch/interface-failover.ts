@@ -21,8 +21,8 @@ import { isRoutedNet } from '../../configured/routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { addressKey } from '../identity.js';
-import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';
+import { addressKey } from '../nic-config/identity.js';
+import { describePortMembership, primaryAndStandbyNics } from '../host/own-nets.js';
 import { beginNetChange, endManualChoice, netChangeTimeoutAt, checkNetChangeTimeouts } from './net-change.js';
 import {
   type ActiveNicDecision,
@@ -59,7 +59,7 @@ import {
   restartWaitForRoutes,
 } from './link-loss.js';
 import type { NetState } from './state.js';
-import { onlyMonitors } from '../involvement.js';
+import { onlyMonitors } from '../host/involvement.js';
 import { isNetBusy, setUnfinished } from './progress.js';
 
 const FAILURE_ALARM_DURATION_MS: Ms = 600_000;

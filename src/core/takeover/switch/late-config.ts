@@ -7,10 +7,16 @@
  */
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, Route } from '../../input.js';
-import { isFromRouterAdvertisement } from '../advertised-routes.js';
+import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';
 import type { TakeoverContext } from '../context.js';
-import { BATON_ADDRESS_PROTOCOL, addressKey, isRouteSuperseded, routeOnNic, canonicalRouteText } from '../identity.js';
-import { type NicConfig, readNicConfig } from '../nic-config.js';
+import {
+  BATON_ADDRESS_PROTOCOL,
+  addressKey,
+  isRouteSuperseded,
+  routeOnNic,
+  canonicalRouteText,
+} from '../nic-config/identity.js';
+import { type NicConfig, readNicConfig } from '../nic-config/nic-config.js';
 import { isDownByPolling } from './nic-selection.js';
 import { isRouteFromScript } from './substitute-routes.js';
 import type { NetState } from './state.js';

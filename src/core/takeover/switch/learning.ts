@@ -9,10 +9,10 @@ import type { NodeNet, IpPrefix } from '../../../config/cluster.js';
 import { isMacvlanName } from '../../wire/macvlan.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Address, type Ms, type NicObservation, type Route } from '../../input.js';
 import { logEvent, recordDecision } from '../alarms.js';
-import { isFromRouterAdvertisement, routeForNic } from '../advertised-routes.js';
+import { isFromRouterAdvertisement, routeForNic } from '../nic-config/advertised-routes.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress } from '../floating-address.js';
-import { isFormerFloatingAddress, withoutFloatingAddresses } from '../former-address.js';
+import { findFloatingAddress } from '../floating/floating-address.js';
+import { isFormerFloatingAddress, withoutFloatingAddresses } from '../daemon-run/former-address.js';
 import {
   BATON_ADDRESS_PROTOCOL,
   addressKey,
@@ -21,8 +21,8 @@ import {
   routeOnNic,
   canonicalRouteText,
   sortedJson,
-} from '../identity.js';
-import { configuredAddressKeys, netsOfNic, primaryAndStandbyNics } from '../own-nets.js';
+} from '../nic-config/identity.js';
+import { configuredAddressKeys, netsOfNic, primaryAndStandbyNics } from '../host/own-nets.js';
 import {
   withAgedLifetimes,
   routeHandlingOnFailover,
@@ -30,9 +30,9 @@ import {
   isSameNicConfig,
   type NicConfig,
   readNicConfig,
-} from '../nic-config.js';
-import { DAEMON_ROUTES_PER_LENGTH } from '../routing-daemons.js';
-import { saveRunDirectoryRecord } from '../run-record.js';
+} from '../nic-config/nic-config.js';
+import { DAEMON_ROUTES_PER_LENGTH } from '../nic-config/routing-daemons.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { isLeftToHost, withFreshLifetimes } from './leased-addresses.js';
 import { routesRefusedOn } from './refused-routes.js';
 import { findPreexistingNicConfig, withoutPreexistingNicConfig } from './preexisting.js';

@@ -10,11 +10,11 @@ import { isDeepEqual } from '../../base/equality.js';
 import type { Address, NicObservation } from '../../input.js';
 import { samePrefix } from '../../wire/ip.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress } from '../floating-address.js';
-import { isFormerFloatingAddress } from '../former-address.js';
-import { addressKey, BATON_ADDRESS_PROTOCOL } from '../identity.js';
-import type { NicConfig } from '../nic-config.js';
-import { primaryAndStandbyNics } from '../own-nets.js';
+import { findFloatingAddress } from '../floating/floating-address.js';
+import { isFormerFloatingAddress } from '../daemon-run/former-address.js';
+import { addressKey, BATON_ADDRESS_PROTOCOL } from '../nic-config/identity.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
+import { primaryAndStandbyNics } from '../host/own-nets.js';
 import type { NetState } from './state.js';
 
 /** Returns the addresses on all interfaces of the network. */

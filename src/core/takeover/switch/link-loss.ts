@@ -8,9 +8,9 @@
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Input, Ms, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
-import { isRouteSuperseded, NUD_PERMANENT } from '../identity.js';
-import type { NicConfig } from '../nic-config.js';
-import { saveRunDirectoryRecord } from '../run-record.js';
+import { isRouteSuperseded, NUD_PERMANENT } from '../nic-config/identity.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { beginNetChange } from './net-change.js';
 import { isWaitingForHostScripts, planRemovalOfRestoredAddresses } from './host-scripts.js';
 import type { NetState } from './state.js';

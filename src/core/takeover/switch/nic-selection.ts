@@ -11,7 +11,7 @@ import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { TakeoverContext } from '../context.js';
-import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
+import { describePortMembership, findNetConfig, primaryAndStandbyNics } from '../host/own-nets.js';
 import type { NetState } from './state.js';
 import { asSingleLine } from '../../reporting/journal.js';
 import { nextActiveNic } from './progress.js';

@@ -5,8 +5,8 @@
 import type { IpPrefix } from '../../../config/cluster.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';
-import type { OwnedResources } from '../owned-resources.js';
-import type { NicConfig } from '../nic-config.js';
+import type { OwnedResources } from '../host/owned-resources.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 
 export interface AddressMovePlanInput {
   /** The interface configuration to apply, with address and route lifetimes as of now. */

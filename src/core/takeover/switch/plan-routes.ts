@@ -12,8 +12,13 @@
  * route.
  */
 import type { Route } from '../../input.js';
-import { isFromRouterAdvertisement, isCopiedRaRoute, readAdvertisedRoutes, routeForNic } from '../advertised-routes.js';
-import { routeKey, routeOnNic, canonicalRouteText } from '../identity.js';
+import {
+  isFromRouterAdvertisement,
+  isCopiedRaRoute,
+  readAdvertisedRoutes,
+  routeForNic,
+} from '../nic-config/advertised-routes.js';
+import { routeKey, routeOnNic, canonicalRouteText } from '../nic-config/identity.js';
 import type { KernelChangePlan, AddressMovePlanInput } from './plan-draft.js';
 import { wouldBreakIfup, isSubstituteRoute, originalRoute, substituteRouteFor } from './substitute-routes.js';
 

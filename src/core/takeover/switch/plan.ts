@@ -19,8 +19,8 @@ import {
   IFA_F_NOPREFIXROUTE,
   IFA_F_NODAD,
   NUD_PERMANENT,
-} from '../identity.js';
-import { isInSamePrefix, orphanedPrefixRoutes } from '../prefix-routes.js';
+} from '../nic-config/identity.js';
+import { isInSamePrefix, orphanedPrefixRoutes } from '../nic-config/prefix-routes.js';
 import { findDuplicateAddresses } from './duplicate.js';
 import { KernelChangePlan, type AddressMovePlanInput } from './plan-draft.js';
 import { planAdvertisedRouteCopies, planIpv4RouteMoves, planIpv6RouteMoves } from './plan-routes.js';

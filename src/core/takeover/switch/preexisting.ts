@@ -2,8 +2,8 @@
  * Tracks the addresses, routes, neighbor entries and multicast groups that a standby interface had before a network
  * moved to it. They are not recorded as part of the network, and they never move.
  */
-import { addressKey, neighborKey, canonicalRouteText } from '../identity.js';
-import type { NicConfig } from '../nic-config.js';
+import { addressKey, neighborKey, canonicalRouteText } from '../nic-config/identity.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 import type { PreexistingNicConfigKeys } from './state.js';
 
 /** Returns the keys of the items that were read on the standby interface and do not belong to the network. */

@@ -7,11 +7,11 @@ import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
-import { routeForNic } from '../advertised-routes.js';
+import { routeForNic } from '../nic-config/advertised-routes.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { canonicalRouteText } from '../identity.js';
-import type { NicConfig } from '../nic-config.js';
+import { canonicalRouteText } from '../nic-config/identity.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 import { originalRoute } from './substitute-routes.js';
 import type { NetState, RefusedRoute } from './state.js';
 

@@ -11,10 +11,10 @@ import {
   detachRoutesFromLeavingSources,
   enablePromoteSecondaries,
   endangersSecondaries,
-} from '../dependent-addresses.js';
-import { addressKey, BATON_ADDRESS_PROTOCOL } from '../identity.js';
-import { hasPendingChange } from '../pending-changes.js';
-import { configuredAddressKeys } from '../own-nets.js';
+} from '../nic-config/dependent-addresses.js';
+import { addressKey, BATON_ADDRESS_PROTOCOL } from '../nic-config/identity.js';
+import { hasPendingChange } from '../host/pending-changes.js';
+import { configuredAddressKeys } from '../host/own-nets.js';
 import { isSupplied } from './leased-addresses.js';
 import { beginNetChange } from './net-change.js';
 import { KernelChangePlan } from './plan-draft.js';

@@ -8,10 +8,10 @@ import type { Cause } from '../../reporting/cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import { PACKAGE_ROUTE_PROTOCOL, type NicObservation, type Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
-import { routeForNic } from '../advertised-routes.js';
+import { routeForNic } from '../nic-config/advertised-routes.js';
 import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { isFormerFloatingAddress } from '../former-address.js';
+import { isFormerFloatingAddress } from '../daemon-run/former-address.js';
 import {
   addressKey,
   BATON_ADDRESS_PROTOCOL,
@@ -19,10 +19,10 @@ import {
   routeKey,
   routeOnNic,
   canonicalRouteText,
-} from '../identity.js';
-import { onlyMonitors } from '../involvement.js';
-import { configuredAddressKeys, otherObservedNics } from '../own-nets.js';
-import type { NicConfig } from '../nic-config.js';
+} from '../nic-config/identity.js';
+import { onlyMonitors } from '../host/involvement.js';
+import { configuredAddressKeys, otherObservedNics } from '../host/own-nets.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 import { beginNetChange, configForTarget } from './net-change.js';
 import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
 import { isWaitingForHostScripts, planReaddWithoutDad } from './host-scripts.js';

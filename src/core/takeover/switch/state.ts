@@ -3,7 +3,7 @@ import type { Cause } from '../../reporting/cause.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { Ms, NicObservation } from '../../input.js';
 import type { NicHealth } from '../../status.js';
-import { emptyNicConfig, type NicConfig } from '../nic-config.js';
+import { emptyNicConfig, type NicConfig } from '../nic-config/nic-config.js';
 
 /**
  * A kernel change that is in progress for one network. With the kind `switch`, another interface becomes active. With

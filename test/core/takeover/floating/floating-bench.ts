@@ -11,7 +11,7 @@ import type { ClusterState, StateVersion } from '../../../../src/core/membership
 import { formatIp } from '../../../../src/core/wire/ip.js';
 import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
 import type { HealthReason, JournalEntry, NicHealth } from '../../../../src/core/status.js';
-import { findFloatingAddress } from '../../../../src/core/takeover/floating-address.js';
+import { findFloatingAddress } from '../../../../src/core/takeover/floating/floating-address.js';
 import { nextFloatingAddressWorkAt } from '../../../../src/core/takeover/floating/floating.js';
 import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
 import { initializePackageJobs } from '../../../../src/core/takeover/floating/job.js';

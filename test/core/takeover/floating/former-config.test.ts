@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../../src/core/input.js';
-import type { SavedNicFailoverState } from '../../../../src/core/takeover/earlier-run.js';
+import type { SavedNicFailoverState } from '../../../../src/core/takeover/daemon-run/earlier-run.js';
 import { FloatingBench, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 import type { ModelKernel } from '../model-kernel.js';
 

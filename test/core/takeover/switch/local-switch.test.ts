@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { status as statusOf } from '../../../../src/core/takeover/status.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../../../src/core/takeover/identity.js';
-import { canonicalRouteText } from '../../../../src/core/takeover/identity.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../../../src/core/takeover/nic-config/identity.js';
+import { canonicalRouteText } from '../../../../src/core/takeover/nic-config/identity.js';
 import type { ModelKernel } from '../model-kernel.js';
 import { makeTypicalKernel, TakeoverBench } from '../bench.js';
 

@@ -9,15 +9,19 @@ import {
   ownedResourcesAfterSteps,
   emptyOwnedResources,
   type OwnedResources,
-} from '../../../../src/core/takeover/owned-resources.js';
+} from '../../../../src/core/takeover/host/owned-resources.js';
 import { planAddressMove } from '../../../../src/core/takeover/switch/plan.js';
 import { type KernelChangePlan } from '../../../../src/core/takeover/switch/plan-draft.js';
-import { routeHandlingOnFailover, type NicConfig, readNicConfig } from '../../../../src/core/takeover/nic-config.js';
-import { canonicalRouteText } from '../../../../src/core/takeover/identity.js';
-import { sortedJson } from '../../../../src/core/takeover/identity.js';
-import { routeKey } from '../../../../src/core/takeover/identity.js';
-import { routeOnNic } from '../../../../src/core/takeover/identity.js';
-import { addressKey } from '../../../../src/core/takeover/identity.js';
+import {
+  routeHandlingOnFailover,
+  type NicConfig,
+  readNicConfig,
+} from '../../../../src/core/takeover/nic-config/nic-config.js';
+import { canonicalRouteText } from '../../../../src/core/takeover/nic-config/identity.js';
+import { sortedJson } from '../../../../src/core/takeover/nic-config/identity.js';
+import { routeKey } from '../../../../src/core/takeover/nic-config/identity.js';
+import { routeOnNic } from '../../../../src/core/takeover/nic-config/identity.js';
+import { addressKey } from '../../../../src/core/takeover/nic-config/identity.js';
 import type { ModelKernel } from '../model-kernel.js';
 import { randomHosts } from '../nic-config.arbitrary.arbitrary.js';
 

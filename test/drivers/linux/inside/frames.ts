@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
-import { passesArpFilter, type ArpFilterLevel } from '../../../../src/core/takeover/frame-filter.js';
+import { passesArpFilter, type ArpFilterLevel } from '../../../../src/core/takeover/announce/frame-filter.js';
 import { IcmpEcho } from '../../../../drivers/linux/sockets/echo.js';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { FrameSender } from '../../../../drivers/linux/sockets/frame-sender.js';

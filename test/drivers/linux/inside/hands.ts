@@ -8,7 +8,7 @@ import type {
   NetlinkWorkerConfig,
   ToNetlinkWorker,
 } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
-import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/settings.js';
+import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/host/settings.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 
 export const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8', stdio: 'pipe' });

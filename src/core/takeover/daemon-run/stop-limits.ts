@@ -1,8 +1,8 @@
 /** Defines how long an orderly stop of the daemon may take. */
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../input.js';
-import { totalMoveDelayFromProgramsMs } from '../placement/programs.js';
-import { totalMoveDelayFromDrainsMs } from '../placement/planned-moves/relayed-move.js';
+import type { Cluster } from '../../../config/cluster.js';
+import type { Ms } from '../../input.js';
+import { totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
+import { totalMoveDelayFromDrainsMs } from '../../placement/planned-moves/relayed-move.js';
 
 /** Returns the longest time to wait for other nodes to take over the packages, and for their connections to drain. */
 export function handoverTimeoutMs(cluster: Cluster): Ms {

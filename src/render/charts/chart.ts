@@ -4,9 +4,14 @@
  */
 import type { Ms } from '../../core/input.js';
 import type { TimelineLane, LaneGroup, LaneSegment } from './lane.js';
-import { markup, type Markup } from '../../render/html/markup.js';
-import type { ChartedScenarioStep } from './part.js';
+import { markup, type Markup } from '../html/markup.js';
 import { assignNonOverlappingMarkerRows, timeAxis, type TimeAxis } from './time-axis.js';
+
+export interface ChartedScenarioStep {
+  at: Ms;
+  kind: 'fault' | 'heal' | 'do';
+  what: string;
+}
 
 export interface ChartData {
   title: string;

@@ -1,6 +1,6 @@
 /** Determines what the membership stage currently allows this node to do with a package. */
-import type { StateVersion } from '../membership/replication/cluster-state.js';
-import type { TakeoverContext } from './context.js';
+import type { StateVersion } from '../../membership/replication/cluster-state.js';
+import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from './floating-address.js';
 import {
   hasStartedSuccessfully,
@@ -8,9 +8,9 @@ import {
   startRunsOfMovingPrograms,
   programsOfPackage,
   programStartRunsOldestFirst,
-} from './program/stack.js';
-import { servableEpochDuringRelay } from './relay/permission.js';
-import type { PeerRelease } from '../membership/fencing/exclusive.js';
+} from '../program/stack.js';
+import { servableEpochDuringRelay } from '../relay/permission.js';
+import type { PeerRelease } from '../../membership/fencing/exclusive.js';
 
 /** Returns whether the lease is valid. It is the first thing checked on every input. */
 export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {

@@ -4,10 +4,10 @@
  *
  *   requestKernelChange ──change-host──▶ netlink worker ──host-changed──▶ popPendingChange ──▶ requester
  */
-import type { Action } from '../action.js';
-import type { TakeoverContext } from './context.js';
-import type { KernelChangeRequester, TakeoverState } from './state.js';
-import { pendingChange } from './switch/progress.js';
+import type { Action } from '../../action.js';
+import type { TakeoverContext } from '../context.js';
+import type { KernelChangeRequester, TakeoverState } from '../state.js';
+import { pendingChange } from '../switch/progress.js';
 
 type HostChange = Pick<Action & { kind: 'change-host' }, 'steps' | 'undo' | 'record'>;
 

@@ -3,7 +3,7 @@
  * bars.
  */
 import type { Ms } from '../../core/input.js';
-import type { PaletteColorName } from '../../render/html/palette.js';
+import type { PaletteColorName } from '../html/palette.js';
 
 export interface LaneSegment {
   fromMs: Ms;

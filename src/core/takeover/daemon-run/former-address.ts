@@ -2,11 +2,11 @@
  * Recognizes the floating addresses of an earlier configuration. An earlier daemon left them on this host, and they
  * must not be mistaken for the node's own addresses.
  */
-import type { Address } from '../input.js';
-import type { TakeoverContext } from './context.js';
-import { findFloatingAddress, isAddedByBaton, FLOATING_LIFETIME_S } from './floating-address.js';
-import { addressKey, IFA_F_NODAD } from './identity.js';
-import type { NicConfig } from './nic-config.js';
+import type { Address } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import { findFloatingAddress, isAddedByBaton, FLOATING_LIFETIME_S } from '../floating/floating-address.js';
+import { addressKey, IFA_F_NODAD } from '../nic-config/identity.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 
 /**
  * Returns whether the address was a floating address in an earlier configuration. Such an address has baton's short

@@ -1,9 +1,9 @@
 /** A configured floating address. Every node knows all of them, whichever node holds them. */
-import { memoizeByObject } from '../base/computed-once.js';
-import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { samePrefix, withZone, isLinkLocal } from '../wire/ip.js';
-import type { Address } from '../input.js';
-import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from './identity.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import type { Cluster, IpPrefix } from '../../../config/cluster.js';
+import { samePrefix, withZone, isLinkLocal } from '../../wire/ip.js';
+import type { Address } from '../../input.js';
+import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from '../nic-config/identity.js';
 
 export interface FloatingAddress {
   /** Identifies the address in the cluster. It is the address itself, or has the form `fe80::1%lan` if that is link-local. */

@@ -2,15 +2,15 @@
  * The saved state of one network. This file parses what an earlier daemon left in `switch.json` and `ledger.json`.
  * Anyone may have modified these files, so a file that is not completely valid is treated as missing.
  */
-import type { Address, Ms, Neighbour, Route } from '../input.js';
-import type { OwnedResources } from './owned-resources.js';
-import type { NicConfig } from './nic-config.js';
+import type { Address, Ms, Neighbour, Route } from '../../input.js';
+import type { OwnedResources } from '../host/owned-resources.js';
+import type { NicConfig } from '../nic-config/nic-config.js';
 import {
   type OriginalMac,
   NO_PREEXISTING_NIC_CONFIG,
   type RefusedRoute,
   type PreexistingNicConfigKeys,
-} from './switch/state.js';
+} from '../switch/state.js';
 
 export interface SavedNetState {
   /** The active NIC. The key has had this name in the file since the first version. */

@@ -4,7 +4,7 @@
  * addresses. The copies never expire, and the kernel prefers them to the routes that the primary still has or learns
  * again, because the primary may be dead. They are removed when the addresses return to the primary.
  */
-import type { NicObservation, Route } from '../input.js';
+import type { NicObservation, Route } from '../../input.js';
 import { BATON_ADDRESS_PROTOCOL, routeOnNic } from './identity.js';
 
 /** The routing protocol number of router advertisements (RTPROT_RA in linux/rtnetlink.h). */

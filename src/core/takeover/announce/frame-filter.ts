@@ -2,17 +2,17 @@
  * Returns whether the takeover stage needs a received frame, because it may test whether the network accepts a moved
  * MAC, or claims a floating address or one of this node's own for some MAC.
  */
-import type { Cluster } from '../../config/cluster.js';
-import { isArpProbeFrame, isArpReplyFrame } from '../wire/arp.js';
-import { ETHERTYPE_ARP, ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
-import type { NodeEnvironment } from '../environment.js';
+import type { Cluster } from '../../../config/cluster.js';
+import { isArpProbeFrame, isArpReplyFrame } from '../../wire/arp.js';
+import { ETHERTYPE_ARP, ETHERTYPE_POLL, readEtherType } from '../../wire/ethernet.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { parseAddressClaim, isOwnMac } from './claim.js';
-import { floatingAddresses, floatingMacs } from './floating-address.js';
-import { findFloatingAddressOn } from './floating-interfaces.js';
-import { mayReceiveMacTests } from './mac/test-listener.js';
-import { activeNicForNet } from './own-nets.js';
-import type { TakeoverState } from './state.js';
-import { netsByOwnAddress } from './switch/own-addresses.js';
+import { floatingAddresses, floatingMacs } from '../floating/floating-address.js';
+import { findFloatingAddressOn } from '../floating/floating-interfaces.js';
+import { mayReceiveMacTests } from '../mac/test-listener.js';
+import { activeNicForNet } from '../host/own-nets.js';
+import type { TakeoverState } from '../state.js';
+import { netsByOwnAddress } from '../switch/own-addresses.js';
 
 export function isRelevantFrame(env: NodeEnvironment, state: TakeoverState, nic: string, bytes: Uint8Array): boolean {
   const { macTests, peerProbes } = state.floating;
