@@ -1,4 +1,4 @@
-/** Runs the shipped scenarios that golden.test.ts does not run. */
+/** Runs the shipped scenarios that golden-slow.test.ts does not run. */
 import { test } from 'vitest';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';

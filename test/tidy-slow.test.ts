@@ -337,8 +337,8 @@ describe('names and comments', () => {
   });
 
   test('the comment extractor finds known comments in this test file', () => {
-    const comments = commentsOf('test/tidy.test.ts').map(({ text }) => text);
-    expect(comments[0]).toBe(textOf('test/tidy.test.ts').split('\n')[0]);
+    const comments = commentsOf('test/tidy-slow.test.ts').map(({ text }) => text);
+    expect(comments[0]).toBe(textOf('test/tidy-slow.test.ts').split('\n')[0]);
     expect(comments).toContain(
       '/** The stages of the state machine, in the order in which data flows through them. */',
     );
@@ -347,7 +347,7 @@ describe('names and comments', () => {
 
 describe('the test kit', () => {
   const filesWith = (pattern: RegExp): string[] =>
-    tests.filter((path) => path !== 'test/tidy.test.ts' && pattern.test(textOf(path)));
+    tests.filter((path) => path !== 'test/tidy-slow.test.ts' && pattern.test(textOf(path)));
 
   test('only the kit creates temporary directories', () => {
     expect(filesWith(/\bmkdtemp/)).toEqual(['test/kit/directory.ts']);
