@@ -11,8 +11,8 @@ const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
 const SCENARIO = ['node', 'bin/baton.js', 'scenario'];
 const REBOOT_BENCH = ['moves', '--only', 'reboot', '--programs', 'baton'];
-const SEED_STEPS = 2;
-const SEEDS_PER_STEP = 1000;
+const SEED_STEPS = 4;
+const SEEDS_PER_STEP = 500;
 const SEEDS_PER_STRATEGY = 100;
 
 /** Runs every test file in full. The first two tiers cover Node 20 and the fixed seed. */
@@ -60,6 +60,11 @@ function debianSteps(release: string, suite: string, parts: string[]): Step[] {
     command: ['node', 'dist/test/deb/run.js', part],
     env: { BATON_DEB_SUITE: suite },
   }));
+}
+
+/** Without `--all`, only the test files run, with one step of seeds and the upgrade of the Debian package. */
+export function isInDefaultSelection({ name, isVitest }: Step): boolean {
+  return isVitest === true || ['seeds/1', 'debian-12/life-cycle'].includes(name);
 }
 
 /** The commands run in the root of the repository. `pictures` is the directory for the browser tests' screenshots. */

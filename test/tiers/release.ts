@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { releaseSteps } from './release-steps.js';
+import { isInDefaultSelection, releaseSteps } from './release-steps.js';
 import { StepRunner, type Step } from './step.js';
 
-const USAGE = 'usage: npm run test:release -- [--list] [--jobs N] [PART-OF-A-STEP-NAME...]';
+const USAGE = 'usage: npm run test:release -- [--all] [--list] [--jobs N] [PART-OF-A-STEP-NAME...]';
 const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
 
 function refuse(reason: string): never {
@@ -13,12 +13,16 @@ function refuse(reason: string): never {
   process.exit(2);
 }
 
-function parseOptions(): { list: boolean; jobs: number; filters: string[] } {
+function parseOptions(): { selectsAll: boolean; list: boolean; jobs: number; filters: string[] } {
   try {
-    const options = { list: { type: 'boolean', default: false }, jobs: { type: 'string', default: '1' } } as const;
+    const options = {
+      all: { type: 'boolean', default: false },
+      list: { type: 'boolean', default: false },
+      jobs: { type: 'string', default: '1' },
+    } as const;
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
     if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive integer.');
-    return { list: values.list, jobs: Number(values.jobs), filters: positionals };
+    return { selectsAll: values.all, list: values.list, jobs: Number(values.jobs), filters: positionals };
   } catch (error) {
     return refuse(`${(error as Error).message}\n${USAGE}`);
   }
@@ -42,7 +46,7 @@ function printSummary(steps: readonly Step[], runner: StepRunner, listsAll: bool
   return failed + notRun === 0;
 }
 
-const { list, jobs, filters } = parseOptions();
+const { selectsAll, list, jobs, filters } = parseOptions();
 const commit = git('rev-parse', '--short=12', 'HEAD');
 const directory = `/var/cache/baton-tests/results/${commit}`;
 // Each commit gets fresh seeds, and a resumed run gets the same ones.
@@ -50,7 +54,9 @@ const seed = Number.parseInt(commit.slice(0, 7), 16);
 const all = releaseSteps(seed, join(directory, 'pictures'));
 const unknown = filters.find((filter) => !all.some(({ name }) => name.includes(filter)));
 if (unknown !== undefined) refuse(`No step has "${unknown}" in its name. --list shows the steps.`);
-const steps = all.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
+const steps = all.filter((step) =>
+  filters.length > 0 ? filters.some((filter) => step.name.includes(filter)) : selectsAll || isInDefaultSelection(step),
+);
 
 const interruption = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
