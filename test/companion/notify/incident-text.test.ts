@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { upgradeStatus } from '../../../src/client/released-status.js';
+import { recoveredWording } from '../../../src/companion/notify/incident-text.js';
+import type { IncidentMember } from '../../../src/companion/notify/incident.js';
+import { emptyNodeStatus } from '../../cli/bare-status.js';
+
+test('the closing message of a failover names the node that serves now, not the one that took over', () => {
+  const vip = {
+    name: 'vip',
+    state: 'running' as const,
+    node: 'alpha',
+    since: 0,
+    epoch: '1.2',
+    addresses: ['10.77.0.100'],
+  };
+  const status = upgradeStatus({ ...emptyNodeStatus, packages: [{ ...vip, enabled: true, locked: false }] });
+  const subject = 'vip failed over to beta';
+  const move = {
+    event: 'package-moved',
+    package: 'vip',
+    subject,
+    text: subject,
+    times: 1,
+    goneAt: 1,
+  } as unknown as IncidentMember;
+  expect(recoveredWording(status, [move], [move]).subject).toBe('vip (10.77.0.100) is being served by alpha');
+});
