@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { Control } from '../client/control.js';
-import { computeConfigChange, haveProgramsChanged } from '../config/change.js';
+import { computeConfigChange, floatingAddressMap, haveProgramsChanged } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';
 import { diffConfigs, type ConfigDifference } from '../config/difference.js';
 import type { ClusterFile } from '../config/parse.js';
@@ -53,8 +53,8 @@ export interface ConfigChangePlan {
   /** The running packages with exclusive storage that an operator must stop before the change. */
   toHalt: string[];
   /**
-   * The simulator's prediction for each address. It is null if no simulation was run, or if it failed for the reason in
-   * `unrehearsed`.
+   * The prediction for each address. It is null if a simulation was needed but not run, or if it failed for the reason
+   * in `unrehearsed`.
    */
   addresses: AddressImpact[] | null;
   unrehearsed?: string;
@@ -157,12 +157,21 @@ export async function planConfigChange(
     ...(losses.length > 0 && { losses }),
   };
   // The simulator assumes that health checks pass.
-  if (brokenChecks.length > 0 || changes.every(({ at }) => REPORTING_SECTIONS.includes(at.split(/[.[]/)[0]!)))
-    return plan;
+  if (brokenChecks.length > 0) return plan;
+  if (changes.every(({ at }) => REPORTING_SECTIONS.includes(at.split(/[.[]/)[0]!)))
+    return shouldSimulate ? { ...plan, addresses: unchangedAddresses(status, now.cluster) } : plan;
   // Skip the simulation if this node runs an edited file, because the simulator starts from this node's configuration,
   // which then differs from the cluster's.
   const canSimulate = revised === null && whyConfigPlanIsBlocked(plan).length === 0;
   return shouldSimulate && canSimulate ? withSimulatedOutcome(plan, now, next, onProgress) : plan;
+}
+
+function unchangedAddresses({ packages }: NodeStatus, cluster: Cluster): AddressImpact[] {
+  const nodes = new Map(packages.map(({ name, state, node }) => [name, state === 'running' ? node : null]));
+  return [...floatingAddressMap(cluster)].map(([address, { package: name }]) => {
+    const place = { package: name, node: nodes.get(name) ?? null };
+    return { address, from: place, to: place, outageMs: place.node === null ? null : 0 };
+  });
 }
 
 function findBrokenChecks({ packages }: Cluster, verdicts: ClusterConfigValidation['verdicts']): string[] {

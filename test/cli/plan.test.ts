@@ -106,3 +106,17 @@ test('rollback chooses the previous configuration, and skips one that failed its
     1,
   ]);
 });
+
+test('the plan of a change that needs no simulation still lists the addresses', async () => {
+  const web = { name: 'web', state: 'running', node: 'alpha', since: 0, enabled: true, addresses: ['10.77.0.100'] };
+  const control = {
+    clusterFile: () => Promise.resolve({ path: 'cluster.yaml', text: ORIGINAL }),
+    status: () => Promise.resolve({ status: { ...emptyNodeStatus, packages: [web] } }),
+    file: () => Promise.resolve({ ok: true, text: '', data: { verdicts: {}, away: [] } }),
+  } as unknown as Control;
+  const next = parseClusterFile(`${ORIGINAL}log: { level: debug }\n`, 'cluster.yaml');
+  const options = { 'run-dir': '', 'state-dir': stateDir, rehearsal: true, triesCommands: false };
+  const place = { package: 'web', node: 'alpha' };
+  const { addresses } = await planConfigChange(control, 'cluster.yaml', next, options);
+  expect(addresses).toEqual([{ address: '10.77.0.100', from: place, to: place, outageMs: 0 }]);
+});
