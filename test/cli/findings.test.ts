@@ -117,9 +117,8 @@ test('status suggests the doctor, and the doctor does not suggest itself', () =>
   } as const;
   const daemon = daemonWith({ alarms: [alarm] });
   expect(statusText(daemon, noColors).join('\n')).toContain('baton doctor');
-  expect(diagnoseCluster({ ...healthyEvidence, daemon })).toMatchObject([
-    { fix: expect.not.stringContaining('doctor') },
-  ]);
+  const [problem] = diagnoseCluster({ ...healthyEvidence, daemon });
+  expect(problem!.fix).not.toContain('doctor');
   expect(Object.values(CATALOG).filter(({ action }) => action.includes('doctor'))).toEqual([]);
 });
 
