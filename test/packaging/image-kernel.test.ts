@@ -43,7 +43,7 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
     const text = clusterFile('/etc/baton/cluster.key').replace('}]', '}, { address: 10.77.0.101, net: public }]');
     const deploy = (node: string): Promise<string> => {
       podman.writeClusterFile(node, text);
-      return podman.compose(node, 'restart');
+      return podman.compose(node, 'restart', '--timeout', '60');
     };
     expect(await site.lostDuringRollout(deploy, '10.77.0.101'), await podman.logs()).toBe(0);
   });

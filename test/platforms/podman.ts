@@ -99,7 +99,7 @@ export class PodmanPlatform implements Platform {
       const { stdout, stderr } = await runUnchecked('podman', [
         ...this.#options,
         'logs',
-        '--tail=40',
+        '--tail=120',
         containerOf(node),
       ]);
       return `${node}:\n${stdout}${stderr}`;
