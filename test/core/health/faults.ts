@@ -10,7 +10,7 @@ import {
   summarizeReachability,
   type NicEvidence,
 } from '../../../src/core/health/interfaces/nic-diagnosis.js';
-import type { ConnectivityMatrix } from '../../../src/core/health/poller/connectivity.js';
+import type { ConnectivityMatrix } from '../../../src/core/health/poller/matrix.js';
 import type { PingTargetEvidence } from '../../../src/core/health/targets/target.js';
 
 export type Fault =

@@ -2,6 +2,11 @@
  * Tracks whether a NIC's kernel receive counter is moving or stalled. Link-local multicast frames are excluded, because
  * they prove nothing beyond the nearest switch.
  *
+ * The counter sees all traffic and not only polls, so a moving counter proves that the NIC still receives, and vetoes a
+ * verdict. `other-hosts.ts` blames a silent port that has no ping target only if its counter has stopped too. With
+ * `failureDetection: inout`, `nic-evaluation.ts` demands the same of every NIC. On a network without a ping target,
+ * `targets/reach.ts` takes a moving counter as the sign that the node still reaches its clients.
+ *
  * Some NICs update their counters on a timer, such as Broadcom's tg3 once per second, so a counter that does not move
  * between updates is not stalled. The update interval is learned from frames that are received first and counted later.
  */

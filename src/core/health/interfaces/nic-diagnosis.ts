@@ -1,10 +1,11 @@
 /**
  * The evidence about a NIC with carrier, collected over a whole measurement window. The NIC's health is decided from it
  * by the first matching row of the table in docs/reference/internals/decisions.md. A missing NIC, admin down and
- * carrier loss are handled immediately in `link.ts`.
+ * carrier loss are handled immediately in `link.ts`. A ping target is `unreachable` only if it answers another NIC but
+ * not this one, so a dead router blames no NIC.
  */
 import type { DownReason, NicUpCaveat } from '../../status.js';
-import type { ConnectivityMatrix, ReceptionState } from '../poller/connectivity.js';
+import type { ConnectivityMatrix, ReceptionState } from '../poller/matrix.js';
 import type { NicKey } from './nic-state.js';
 import type { PingTargetEvidence } from '../targets/target.js';
 

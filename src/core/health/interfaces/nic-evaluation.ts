@@ -8,11 +8,7 @@ import type { Ms } from '../../input.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
-import {
-  buildConnectivityMatrix,
-  LATE_POLL_TOLERANCE_FRACTION,
-  type ConnectivityMatrix,
-} from '../poller/connectivity.js';
+import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
 import { caveatForLoss } from '../quality/caveat.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';

@@ -1,6 +1,13 @@
 /**
  * Implements the lease holder's side: it handles grants, tracks the lease and determines what may be served under it
  * (rules N1 to N3, N8, C8).
+ *
+ * The replicated cluster state (`document`) holds the placements. `state.record` has this node's newest copy, and
+ * `state.durable` the copy that is on its disk. The epoch of a placement is the version of the cluster state that made it.
+ *
+ * A grant extends the lease once the version `need` is on disk. Its `committed` is the newest version on which this node
+ * may act. The coordinator keeps that below a placement's epoch until the previous node can no longer serve the package
+ * (`moves/handover.ts`). A valid lease and an epoch up to `committed` therefore mean that no other node serves it.
  */
 import type { MembershipInputDropReason } from '../../reporting/cause.js';
 import type { LeaseGrantMessage } from '../../wire/membership-message.js';
@@ -95,6 +102,7 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
     const latest = desiredPackageStateOnNode(newest.placements[name], env.self.name);
     if (stored === null || latest === null || compareVersions(stored.epoch, latest.epoch) !== 0) continue;
     const { epoch, state: ordered } = stored;
+    // A running package that is ordered to stop goes on until that order is known to be committed.
     if (ordered === 'halt' || latest.state === 'halt') {
       if (isRunning(env, name, epoch) && !(ordered === 'halt' && isKnownCommitted(context, newest))) may[name] = epoch;
       continue;

@@ -8,7 +8,9 @@
  *
  * A node obeys a cluster state only after it learns that the state is committed (rules N3, N5), so the coordinator
  * sequences the move by when it notifies each node. A new coordinator finds both nodes in the cluster state and does
- * the same.
+ * the same. The source node is the placement's `giver`. A failover from a dead node uses the same move, in which the end
+ * of the source's leases counts as its release. The coordinator lists a move as `prepared` once the receiver has stored
+ * it, and as `given` once the source has released it.
  */
 import { memoizeByObject } from '../../base/computed-once.js';
 import {

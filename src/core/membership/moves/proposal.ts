@@ -1,4 +1,11 @@
-/** Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7). */
+/**
+ * Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7).
+ *
+ * A new node must not start a package before the old one has released it (`isPackageReleasedByNode`): it has confirmed
+ * its stop, its leases have expired, or it has been fenced. This is enforced in one of two ways. An ordinary placement
+ * is refused until the release. A prepared placement, which names the old node as `giver`, is stored at once, and
+ * `handover.ts` withholds its commit from the new node until the same release.
+ */
 import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -305,6 +312,7 @@ function resolvePlacement(
   if (present?.node == null || ordered === 'halt') return null;
   // Rule M8: the two nodes of a relayed move may swap roles, because the placement goes on naming both.
   const isMoveBack = isRelayed(present) && present.giver.node === node && giver?.relay === 'run';
+  // The package is not free, so only a placement that names its present node as the giver is safe.
   if (giver?.node === present.node && present.state === 'run' && (present.giver === undefined || isMoveBack))
     return { node, epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };
   if (present.giver?.node !== node) return null;

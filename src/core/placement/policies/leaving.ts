@@ -1,4 +1,8 @@
-/** Decides where a package goes when it should not stay on its node, and whether it may go there now. */
+/**
+ * Decides where a package goes when it should not stay on its node, and whether it may go there now. `placement.ts` calls
+ * it with the cause, such as a lost node or a failed check. The package is `inputs.candidate`. The verdict sends it to a
+ * `node`, stops it (`rest`), or changes nothing (`as-is`).
+ */
 import type { PlacementAlarm } from '../../reporting/alarm.js';
 import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, packageNets, packageNetsDownOrUnknown } from '../candidates/eligibility.js';

@@ -10,6 +10,11 @@
  * A network is evaluated after every input that may affect it, and each evaluation compares the desired state with the
  * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
  * interrupted, leave a failed interface, repair, learn.
+ *
+ * A plain failover is only `chooseActiveNic` and `switchTo`, in `act`. If the network stays on its interface,
+ * `maintainActiveNic` takes over. The network's `portfolio` is what moves: the addresses, routes and neighbors that were
+ * learned from the active interface. `dirty` means that the kernel may have changed since then. A `mend` applies the
+ * portfolio again on the same interface, and the `ledger` lists what baton itself has added.
  */
 import { failbackHeldUntil } from '../../health/interfaces/verdict.js';
 import type { Cause } from '../../reporting/cause.js';
@@ -105,6 +110,7 @@ export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeN
   net.evaluation.lookAt = nextEvaluationAt(context, own, net);
 }
 
+/** Finishes an interrupted move, or else leaves the active interface if there is a better one, or else maintains it. */
 function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, state, now } = context;
   const verdict = context.verdict(net.active);
@@ -129,6 +135,17 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (inGrace) return;
   if (choice.do === 'switch') return switchTo(context, own, net, choice.to, choice.cause, choice.evidence);
   reportRefusal(context, net, choice);
+  maintainActiveNic(context, own, net);
+}
+
+/**
+ * Keeps the active interface configured. Each repair that begins a kernel change ends the evaluation. Only an interface
+ * that needs no repair is learned from, so that damage never becomes part of the portfolio.
+ */
+function maintainActiveNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  const { env, now } = context;
+  const verdict = context.verdict(net.active);
+  const active = env.host[net.active];
   const hasLink = active?.carrier === true && active.admin;
   if (!hasLink) markLinkLost(context, net);
   if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
@@ -142,6 +159,7 @@ function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   if (restoreAfterLinkLoss(context, own, net, active)) return;
   if (repairNicConfigIfNeeded(context, own, net, active)) return;
   if (removeFormerOwnAddresses(context, own, net, active) || withdrawLeasedAddresses(context, own, net)) return;
+  // Neither a lost link nor the host's `ifdown` has left addresses to be restored.
   if (net.linkLoss === null && net.hostScripts.strippedAt === undefined) setAddressesOwed(net, false);
   if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
   // While a repair is delayed, the interface may show the other program's changes, which must not be recorded.

@@ -1,8 +1,8 @@
 /**
  * Chooses which interface should carry a network's addresses. The addresses leave an interface automatically in three
- * cases: it is down and another interface is strictly better; it loses frames and another interface is
+ * cases: it is down and another interface is not; it loses frames and another interface is
  * measured to be clean; or the primary interface is up again and takes them back. Verdicts such as split, one-way, isolated,
- * unproven and suspect never cause a move.
+ * unproven and suspect never cause a move. Among several candidates, the verdict with the lowest `rank` is the best.
  */
 import type { Cause } from '../../reporting/cause.js';
 import { describeNicHealth, failbackHeldUntil } from '../../health/interfaces/verdict.js';

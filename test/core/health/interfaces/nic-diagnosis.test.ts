@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ConnectivityMatrix, ReceptionState } from '../../../../src/core/health/poller/connectivity.js';
+import type { ConnectivityMatrix, ReceptionState } from '../../../../src/core/health/poller/matrix.js';
 import {
   diagnoseNic,
   summarizeReachability,
