@@ -5,6 +5,10 @@
  * The matrix judges a window of `frames` consecutive polls that ends now. One frame within the window proves `hears`.
  * Silence proves `not` only if the sender was expected to send during the whole window. A NIC's window begins no earlier
  * than its `windowFrom`, such as the start of full polling, because frames and silence from before then prove nothing.
+ *
+ * On a large network, a poll has room for only some entries, so they take turns. An entry can therefore be older than
+ * the report that contains it, and it expires after `TURNS_MAX` polls. The margins of a fraction of a poll interval only
+ * absorb the jitter between the nodes' timers.
  */
 import type { Ms } from '../../input.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';

@@ -1,4 +1,13 @@
-/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E12). */
+/**
+ * Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E13).
+ *
+ * It is Raft's election, with two additions for leases. A voter refuses to vote shortly after it has heard from a
+ * coordinator (`heardAt`). Each vote also says when the voter last answered one (`answeredAt`). A coordinator can grant
+ * leases only for a limited time after a majority has answered it (`majorityLeaseEnd`), so the winner computes from the
+ * latest such answer when all older leases have expired.
+ *
+ * A node is `unleased` while it is the only voter, and so keeps its gate open without a lease. Nobody may replace it then.
+ */
 import type { VoteRequestMessage, VoteReplyMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
 import { wouldArbiterGrantVote, arbiterVoterKey } from '../arbiter/arbiter.js';

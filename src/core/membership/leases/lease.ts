@@ -8,6 +8,9 @@
  * A grant extends the lease once the version `need` is on disk. Its `committed` is the newest version on which this node
  * may act. The coordinator keeps that below a placement's epoch until the previous node can no longer serve the package
  * (`moves/handover.ts`). A valid lease and an epoch up to `committed` therefore mean that no other node serves it.
+ *
+ * Two cases need no grants. The cluster extends the lease of a daemon that has announced a restart (`restart.until`). A
+ * node that is the only voter (`unleased`) renews its own lease, because no other node could replace it.
  */
 import type { MembershipInputDropReason } from '../../reporting/cause.js';
 import type { LeaseGrantMessage } from '../../wire/membership-message.js';
@@ -81,7 +84,7 @@ export function currentLeaseEnd(context: MembershipContextWithoutActions): Ms | 
 }
 
 /**
- * Rule O2: returns the end of the lease that a sole voter grants itself while it is out of office. It advances in steps,
+ * Rule O2: returns the end of the lease that a sole voter grants itself while it is not the coordinator. It advances in steps,
  * so that it does not cause an evaluation for every input.
  */
 function selfGrantedLeaseEnd({ env, now }: MembershipContextWithoutActions): Ms {
@@ -114,7 +117,7 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
 }
 
 /**
- * Returns whether a peer reports that it still runs the package under a placement from before a forced start. Nodes that
+ * Returns whether a peer reports that it still runs the package under a placement from before an operator forced a quorum. Nodes that
  * missed the force may have formed a second quorum, whose leases the coordinator has not waited for. Rule X2
  * decides for an exclusive package.
  */

@@ -5,6 +5,9 @@
  * its stop, its leases have expired, or it has been fenced. This is enforced in one of two ways. An ordinary placement
  * is refused until the release. A prepared placement, which names the old node as `giver`, is stored at once, and
  * `handover.ts` withholds its commit from the new node until the same release.
+ *
+ * A relayed move is a planned move in which the old node forwards frames to the new one, whose kernel is armed to answer
+ * as soon as they arrive. A failover never begins one, so the branches for it can be skipped.
  */
 import type { Cause } from '../../reporting/cause.js';
 import type { Ms } from '../../input.js';
@@ -201,7 +204,10 @@ export function lostWithLeasesExpiredAt(
   return Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(env, state, election, node));
 }
 
-/** Returns the time at which the node counts as lost if it sends no further reply. */
+/**
+ * Returns the time at which the node counts as lost if it sends no further reply. That is normally `nodeTimeout` after
+ * its last reply to this coordinator. A node that has never replied to it gets only a short grace period.
+ */
 export function nodeLostAt(env: NodeEnvironment, state: MembershipState, election: CoordinatorState, node: string): Ms {
   const { nodeTimeoutMs, heartbeatMs } = env.cluster.timing;
   const { health, aliveAt, heardAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER, heardAt: NEVER };

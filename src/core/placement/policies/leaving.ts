@@ -2,6 +2,10 @@
  * Decides where a package goes when it should not stay on its node, and whether it may go there now. `placement.ts` calls
  * it with the cause, such as a lost node or a failed check. The package is `inputs.candidate`. The verdict sends it to a
  * `node`, stops it (`rest`), or changes nothing (`as-is`).
+ *
+ * After the loss of a node, the package goes to the best healthy node among its others. `chooseBestNode` prefers a node
+ * that passes its readiness tests and loses no frames, and then follows the configured priorities or order. The rest of
+ * this file applies if no healthy node is left, or if repeated failovers must be slowed down.
  */
 import type { PlacementAlarm } from '../../reporting/alarm.js';
 import type { Reason } from '../../reporting/reason.js';
@@ -80,8 +84,9 @@ function destination(
   const healthy = chooseBestNode(inputs, nodes);
   const { accepts, isRetriedInTurn } = causeTraits(cause);
   if (healthy.node !== null || accepts === 'healthy') return healthy;
-  const isNoBetterElsewhere = accepts === 'banned' && !failsRequired;
-  const views = [...progressivelyRelaxedSnapshots(snapshot)].slice(1, isNoBetterElsewhere ? -1 : undefined);
+  // Accept a node on which the package has failed before and then, if the cause allows it, an unhealthy one.
+  const [, withBannedNodes, withUnhealthyNodes] = progressivelyRelaxedSnapshots(snapshot);
+  const views = accepts === 'banned' && !failsRequired ? [withBannedNodes!] : [withBannedNodes!, withUnhealthyNodes!];
   if (isRetriedInTurn) {
     const at = candidate.nodes.indexOf(node) + 1;
     const inTurn = [...candidate.nodes.slice(at), ...candidate.nodes.slice(0, at)].filter(
