@@ -13,13 +13,7 @@ export const ALLOWED_SKIPS: readonly Exception[] = [
 ];
 
 /** The steps of the release tier that fail because of a known fault in baton. A listed step that passes is a failure. */
-export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {
-  'scenario/busy-host': {
-    matches: /address\): 0 ms\n\nfailed busy-host .*\n.* lease valid → over \(not-renewed\)\n*$/,
-    reason:
-      'Loading its firewall stalls a kernel without preemption, so a lease expires. See docs/reference/limits.md.',
-  },
-};
+export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {};
 
 /** The steps of the release tier that may pass at a retry, if they first failed in the listed way. */
 export const FLAKY_STEPS: Readonly<Record<string, Exception>> = {};
