@@ -111,6 +111,7 @@ export function servablePackages(context: MembershipContextWithoutActions): Reco
       continue;
     }
     const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;
+    // A package that already runs under this epoch was granted when it started, so it needs only the lease.
     if (isServing(env, name, epoch) || (isGranted && !runsUnderSecondQuorum(context, durable, name))) may[name] = epoch;
   }
   return may;

@@ -10,6 +10,9 @@
  *     └───────────────────────────────────────────────────── halting
  *
  * The package's programs run their steps while it is starting or halting (see ../program/).
+ *
+ * Before a package's very first start, `first-claim.ts` probes whether another host already uses its addresses. The
+ * branches for relayed moves, and for adopting the addresses of a restarted daemon, play no part in a failover.
  */
 import { isRoutedNet } from '../../configured/routed.js';
 import type { Cause } from '../../reporting/cause.js';
