@@ -1,6 +1,6 @@
 /**
  * Declares for every key of the configuration file whether its value is secret. `redaction/secrets.ts` masks values according to these
- * tables. They are separate from the schema because the daemon must not load zod; test/config/secret-fields.test.ts walks the
+ * tables. They are separate from the schema because the daemon must not load zod; test/config/secret-fields-slow.test.ts walks the
  * schema and fails for each key that is missing here.
  */
 import type { NotifyDestination } from './model/notification.js';

@@ -1,7 +1,7 @@
 /**
  * Lists the mail that an administrator gets from the whole cluster for each outage of the advice test, and for common faults.
  *
- * In CI, test/companion/notify/outage.test.ts and test/companion/notify/mail.test.ts cover this feature.
+ * In CI, test/companion/notify/outage.test.ts and test/companion/notify/mail-slow.test.ts cover this feature.
  * @module-tag release
  */
 import { expect, test } from 'vitest';

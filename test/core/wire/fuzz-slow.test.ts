@@ -2,7 +2,7 @@
  * Runs a million mutated frames through all decoders. No decoder may throw, and every accepted message must be
  * unchanged by encoding and decoding it again.
  *
- * In CI, test/core/wire/heartbeat.test.ts and test/core/wire/poll.test.ts cover this feature.
+ * In CI, test/core/wire/heartbeat.test.ts and test/core/wire/poll-slow.test.ts cover this feature.
  * @module-tag release
  */
 import { createHmac } from 'node:crypto';
