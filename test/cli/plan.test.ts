@@ -107,7 +107,7 @@ test('rollback chooses the previous configuration, and skips one that failed its
   ]);
 });
 
-test('the plan of a change that needs no simulation still lists the addresses', async () => {
+test('a change of the log is not simulated, and its plan still lists the addresses', async () => {
   const web = { name: 'web', state: 'running', node: 'alpha', since: 0, enabled: true, addresses: ['10.77.0.100'] };
   const control = {
     clusterFile: () => Promise.resolve({ path: 'cluster.yaml', text: ORIGINAL }),
@@ -117,6 +117,8 @@ test('the plan of a change that needs no simulation still lists the addresses', 
   const next = parseClusterFile(`${ORIGINAL}log: { level: debug }\n`, 'cluster.yaml');
   const options = { 'run-dir': '', 'state-dir': stateDir, rehearsal: true, triesCommands: false };
   const place = { package: 'web', node: 'alpha' };
-  const { addresses } = await planConfigChange(control, 'cluster.yaml', next, options);
+  const progress: string[] = [];
+  const { addresses } = await planConfigChange(control, 'cluster.yaml', next, options, (text) => progress.push(text));
+  expect(progress).toEqual([]);
   expect(addresses).toEqual([{ address: '10.77.0.100', from: place, to: place, outageMs: 0 }]);
 });

@@ -64,8 +64,3 @@ test.each([
 ])('with the results %s and %s, the plan has the broken checks %j', async (alpha, beta, broken) => {
   expect((await plan(fileWith(FAILING), false, alpha, beta)).brokenChecks).toEqual(broken);
 });
-
-test('a change of the log is not simulated', async () => {
-  const { changes, addresses, unrehearsed } = await plan(`${fileWith(PASSING)}log: { level: debug }\n`, true);
-  expect([changes.length, addresses, unrehearsed]).toEqual([1, null, undefined]);
-});
