@@ -217,6 +217,8 @@ describe('a drain', () => {
     // The lab must know of some fault, or it would require a drain without resets (L9).
     await one.inflict('disk-slow gamma 2');
     one.lab.network.hosts.get('beta')!.gate.canRelay = false;
+    // Renewals leave the rules alone, so the refusal matters only when they must be written again.
+    await one.inflict('flush-firewall beta');
     await one.pass(1000);
     const [abandoned] = one.events('relay').slice(1);
     expect(abandoned).toMatchObject({ evidence: { text: 'the kernel of beta refused the nftables rules for it' } });
