@@ -157,6 +157,15 @@ test.each([
     ],
   },
   {
+    why: 'one of two standby nodes is ready',
+    more: { peers: [beta, { ...beta, node: 'gamma' }], packages: [{ ...web, ready }] },
+    lines: [
+      expect.stringMatching(/^HEALTHY/),
+      'No client has been seen recently.',
+      'Another node is ready to take over.',
+    ],
+  },
+  {
     why: 'a single node has no standby',
     more: { peers: [], packages: [{ ...web, node: 'alpha' }] },
     lines: [

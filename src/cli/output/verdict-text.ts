@@ -4,8 +4,7 @@ import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { servicesSummary, serviceStates } from '../../render/alarm/service-state.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { abbreviateList } from '../../render/text/words.js';
-
-const LABEL_WIDTH = 'CRITICAL  '.length;
+import { LABEL_WIDTH } from './problem-text.js';
 
 /** Says what is served and by whom, whether clients are answered, and which standby is ready. */
 export function verdictText(status: NodeStatus, paint: Colorizer): string[] {
@@ -33,7 +32,7 @@ function clientsText({ packages }: NodeStatus): string {
   return `${whose} has been seen recently.${isProbed ? " baton's own probes are answered." : ''}`;
 }
 
-/** The status does not say which node would be chosen, so the sentence names all that are in service. */
+/** The status says that some node is ready, but not which, so the sentence names a node only if there is no other. */
 function standbyNodesText(status: NodeStatus): string[] {
   const running = status.packages.filter(({ state }) => state === 'running');
   if (running.length === 0) return [];
@@ -46,7 +45,7 @@ function standbyNodesText(status: NodeStatus): string[] {
   const what = covered.length < running.length ? ` ${namesOf(covered)}` : '';
   if (covered.some(({ node }) => standbys.includes(node!)))
     return [`Another node is ready to take over${what || ' each package'}.`];
-  return [`${standbys.join(' or ')} is ready to take over${what}.`];
+  return [`${standbys.length === 1 ? standbys[0] : 'Another node'} is ready to take over${what}.`];
 }
 
 function standbyNicsText({ node, nics }: NodeStatus): string[] {

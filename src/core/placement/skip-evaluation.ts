@@ -154,7 +154,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
     context.reachability.changes,
   ];
   for (const { name } of env.cluster.nodes) {
-    const view = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, name);
+    const view = membership.buildCoordinatorViewOfNode(env, membershipState, now, name);
     facts.push(view.health, view.incarnation, view.leaving, view.isBeingShut);
     facts.push(view.stores, view.keepsLease, view.answers, view.hasStored, view.leaseEndsAt ?? null);
     noteNets(facts, env, health, name);

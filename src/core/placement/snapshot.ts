@@ -99,7 +99,7 @@ function nodeSnapshot(
   steadyMs: Ms,
 ): NodeSnapshot {
   const isSelf = name === env.self.name;
-  const view = membership.buildCoordinatorViewOfNode(env, membershipState, healthState, now, name);
+  const view = membership.buildCoordinatorViewOfNode(env, membershipState, now, name);
   const names = packageNetNames(env.cluster);
   const nets: NodeSnapshot['nets'] = {};
   for (const net of names) nets[net] = health.isNetUp(env, healthState, name, net);

@@ -187,14 +187,14 @@ function findHealthProblem(
   trial: NonNullable<AppliedRevision['trial']>,
   watch: RevisionProbationState,
 ): string | null {
-  const { env, now, health, membership: membershipState } = context;
+  const { env, now, membership: membershipState } = context;
   for (const node of trial.nodes) {
     const {
       health: is,
       answers,
       isRestarting,
       leaving,
-    } = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
+    } = membership.buildCoordinatorViewOfNode(env, membershipState, now, node);
     if (isRestarting) return `batond on ${node} was restarting`;
     // A node that was told to stop says nothing about the configuration. A new quorum still needs it (rule F11).
     if (leaving) continue;
@@ -222,12 +222,12 @@ function findHealthProblem(
  * the program has its own timeout.
  */
 function isAnyBusy(
-  { env, now, health, membership: membershipState }: ReconfigContext,
+  { env, now, membership: membershipState }: ReconfigContext,
   { placements, file }: ClusterState,
 ): boolean {
   return file!.trial!.packages.some((name) => {
     const node = placements[name]?.node;
-    const owner = node == null ? null : membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
+    const owner = node == null ? null : membership.buildCoordinatorViewOfNode(env, membershipState, now, node);
     return owner?.health === 'alive' && owner.jobs[name]?.isBusy === true;
   });
 }

@@ -226,12 +226,12 @@ function availabilityBlocker(
 
 /** Returns whether the node on which the cluster state places the package reports it as running. */
 export function isPackageRunningOnOwner(
-  { env, now, health, membership: membershipState }: ReconfigContext,
+  { env, now, membership: membershipState }: ReconfigContext,
   document: ClusterState,
   name: string,
 ): boolean {
   const { node = null, state } = document.placements[name] ?? {};
   if (node === null || state !== 'run') return false;
-  const owner = membership.buildCoordinatorViewOfNode(env, membershipState, health, now, node);
+  const owner = membership.buildCoordinatorViewOfNode(env, membershipState, now, node);
   return owner.health === 'alive' && owner.jobs[name]?.state === 'running';
 }

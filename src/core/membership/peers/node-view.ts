@@ -3,7 +3,6 @@ import type { Hold } from '../../base/avoidance.js';
 import type { Package } from '../../../config/cluster.js';
 import { NO_HEALTH_FLAGS, type MissingRoute, type ReadinessTest } from '../../wire/health-flags.js';
 import type { ReportedPackageState } from '../../wire/heartbeat-header.js';
-import type { HealthState } from '../../health/state.js';
 import type { Ms } from '../../input.js';
 import type { PeerHealth, PeerStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
@@ -62,7 +61,6 @@ export interface CoordinatorViewOfNode {
 export function buildCoordinatorViewOfNode(
   env: NodeEnvironment,
   state: MembershipState,
-  _health: HealthState,
   now: Ms,
   node: string,
 ): CoordinatorViewOfNode {

@@ -61,7 +61,7 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
   if (env.jobs[name]?.isUnclean) return false;
   if (candidate.exclusive && node === env.self.name && !isReleaseRecorded(context, name)) return true;
   if (node !== null && node !== env.self.name) {
-    const there = membership.buildCoordinatorViewOfNode(env, membershipState, context.health, now, node);
+    const there = membership.buildCoordinatorViewOfNode(env, membershipState, now, node);
     if (env.jobs[name]?.held === true) return true;
     const isComing = (there.health === 'alive' || there.health === 'suspect') && there.stores && there.answers;
     if (isComing && there.jobs[name]?.failure === undefined) return there.jobs[name]?.state !== 'running';

@@ -437,7 +437,7 @@ describe('lease grants and fencing', () => {
     const one = runWithSilentNode(fencingFixture({ fence: 'none' }), 1200);
     one.health.peers['beta']!.health = 'alive';
     const isBeingShut = (): boolean =>
-      member.buildCoordinatorViewOfNode(one.env, one.state, {} as never, one.now, 'beta').isBeingShut;
+      member.buildCoordinatorViewOfNode(one.env, one.state, one.now, 'beta').isBeingShut;
     expect(isBeingShut()).toBe(true);
     finishAgent(one, AGENT_FAILED);
     expect(isBeingShut()).toBe(false);

@@ -85,8 +85,7 @@ test("a peer's health flags stay in effect until its next heartbeat header arriv
     },
     stand.packages,
   );
-  const stores = (): boolean =>
-    member.buildCoordinatorViewOfNode(stand.env, stand.state, {} as never, stand.now, 'beta').stores;
+  const stores = (): boolean => member.buildCoordinatorViewOfNode(stand.env, stand.state, stand.now, 'beta').stores;
   stand.receiveParts('beta', [standing, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
   expect(stores()).toBe(false);
   stand.receiveParts('beta', []);
