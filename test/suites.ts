@@ -26,8 +26,13 @@ const RELEASE_MODULE = new RegExp(`(?://|\\*)\\s*@module-tag\\s+${RELEASE_TAG}\\
 
 /** These kernel tests tolerate a busy machine, so they run in parallel. The others depend on real time, and run one at a time. */
 export const KERNEL_PARALLEL = [
+  'test/cli/bad-input-kernel.test.ts',
+  'test/cli/current-user-kernel.test.ts',
+  'test/cli/cutover/routes-kernel.test.ts',
   'test/cli/doctor/firewall-kernel.test.ts',
   'test/cli/doctor/peer-probe-kernel.test.ts',
+  'test/cli/setup/commands-kernel.test.ts',
+  'test/cli/setup/sudo-kernel.test.ts',
   'test/companion/console/privileges-kernel.test.ts',
   'test/companion/console/router-kernel.test.ts',
   'test/companion/metrics/rules-kernel.test.ts',
@@ -35,11 +40,21 @@ export const KERNEL_PARALLEL = [
   'test/config/portable-yaml-kernel.test.ts',
   'test/core/wire/tshark-kernel.test.ts',
   'test/daemon/reachability-kernel.test.ts',
+  'test/daemon/startup/state-lock-kernel.test.ts',
+  'test/docs/site-kernel.test.ts',
   'test/drivers/agent/dns-check-kernel.test.ts',
   'test/drivers/agent/fence-agents-kernel.test.ts',
+  'test/drivers/linux/netlink/nftables-kernel.test.ts',
+  'test/drivers/linux/netlink/rtnetlink-kernel.test.ts',
+  'test/drivers/linux/netlink/sock-diag-kernel.test.ts',
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',
+  'test/host/network/gate-readiness-kernel.test.ts',
+  'test/host/network/mac-readiness-kernel.test.ts',
+  'test/host/programs/ocf-readiness-kernel.test.ts',
   'test/packaging/man-pages-kernel.test.ts',
+  'test/packaging/portability-kernel.test.ts',
+  'test/packaging/rpm-kernel.test.ts',
 ];
 
 /** Returns the suite of a test file. `path` is relative to the root of the repository. */
