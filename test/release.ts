@@ -17,6 +17,8 @@ const COMMITS = {
 };
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
+/** The releases on which the long compatibility tests run. `BATON_RELEASES=last` leaves out the earlier ones. */
+export const SELECTED_RELEASES = process.env['BATON_RELEASES'] === 'last' ? RELEASES.slice(-1) : RELEASES;
 
 const ROOT = fileURLToPath(packageRoot());
 const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 26 });

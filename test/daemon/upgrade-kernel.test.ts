@@ -8,7 +8,14 @@ import { runningProgramPids } from '../../drivers/namespaces/programs.js';
 import { replayRecordings } from '../../src/simulation/replay/replay.js';
 import { plainNetwork } from '../bench/network.js';
 import { waitUntil } from '../kit/wait.js';
-import { buildRelease, digestsComputedBy, whyReleasesUnavailable, RELEASES, type Release } from '../release.js';
+import {
+  buildRelease,
+  digestsComputedBy,
+  whyReleasesUnavailable,
+  RELEASES,
+  SELECTED_RELEASES,
+  type Release,
+} from '../release.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
@@ -199,7 +206,7 @@ function testUpgradeWithPrograms(release: Release): void {
 }
 
 // Release 0.1.0 cannot run programs. CI tests the newest release only.
-for (const release of RELEASES.slice(1)) {
+for (const release of SELECTED_RELEASES.filter((it) => it !== '0.1.0')) {
   const options = { skip: reason !== null, tags: release === RELEASES.at(-1) ? [] : ['release'] };
   describe(`a cluster of baton ${release} with programs ${reason ?? ''}`, options, () =>
     testUpgradeWithPrograms(release),

@@ -15,24 +15,43 @@ const SEED_STEPS = 4;
 const SEEDS_PER_STEP = 500;
 const SEEDS_PER_STRATEGY = 100;
 
+/** The files that run on every release, unless `BATON_RELEASES=last` is set. */
+const COMPATIBILITY_FILES = [
+  'test/daemon/upgrade-kernel.test.ts',
+  'test/daemon/startup/released-files-kernel.test.ts',
+  'test/simulation/replay/released-scenarios-slow.test.ts',
+];
+const ALL_RELEASES = 'node-24/all-releases';
+
 /** Runs every test file in full. The first two tiers cover Node 20 and the fixed seed. */
 function vitestSteps(seed: number, pictures: string): Step[] {
-  const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures };
+  const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures, BATON_RELEASES: 'last' };
   const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
   const fileStep = (path: string): Step => {
     const name = path.slice('test/'.length, -'.test.ts'.length);
+    // A guest's clock counts instructions, so a guest only computes, as the slow files do.
+    const isBackground = name.endsWith('-slow') || name.startsWith('vm/');
     // Guests, packages and the gateway's servers contain a copy of Node, which conda-forge's build does not support.
-    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return step(name, [...VITEST, path]);
-    return step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]);
+    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, [...VITEST, path]), isBackground };
+    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]), isBackground };
   };
-  const others = testFiles().filter((path) => !['fast', 'guest'].includes(suiteOf(path)));
-  return [step('node-24/fast', [...ON_NODE_24, ...VITEST, '--project', 'fast:*']), ...others.map(fileStep)];
+  // The longest files come first, so that no core is idle while the last step runs.
+  const others = ['release', 'slow', 'kernel'].flatMap((suite) =>
+    testFiles().filter((path) => suiteOf(path) === suite),
+  );
+  const onAllReleases = step(ALL_RELEASES, [...ON_NODE_24, ...VITEST, ...COMPATIBILITY_FILES]);
+  return [
+    step('node-24/fast', [...ON_NODE_24, ...VITEST, '--project', 'fast:*']),
+    ...others.map(fileStep),
+    { ...onAllReleases, env: { ...env, BATON_RELEASES: 'all' } },
+  ];
 }
 
 function explorerSteps(seed: number): Step[] {
   const explore = (name: string, ...args: (number | string)[]): Step => ({
     name: `seeds/${name}`,
     command: [...ON_NODE_24, 'node', 'dist/test/tiers/seeds.js', ...args.map(String)],
+    isBackground: true,
   });
   return [
     ...Array.from({ length: SEED_STEPS }, (_, i) => explore(String(i + 1), seed + i * SEEDS_PER_STEP, SEEDS_PER_STEP)),
@@ -62,16 +81,16 @@ function debianSteps(release: string, suite: string, parts: string[]): Step[] {
   }));
 }
 
-/** Without `--all`, only the test files run, with one step of seeds and the upgrade of the Debian package. */
+/** Without `--all`, each test file runs once, with one step of seeds and the upgrade of the Debian package. */
 export function isInDefaultSelection({ name, isVitest }: Step): boolean {
-  return isVitest === true || ['seeds/1', 'debian-12/life-cycle'].includes(name);
+  return (isVitest === true && name !== ALL_RELEASES) || ['seeds/1', 'debian-12/life-cycle'].includes(name);
 }
 
 /** The commands run in the root of the repository. `pictures` is the directory for the browser tests' screenshots. */
 export function releaseSteps(seed: number, pictures: string): Step[] {
   const steps: Step[] = [
-    ...vitestSteps(seed, pictures),
     ...explorerSteps(seed),
+    ...vitestSteps(seed, pictures),
     ...scenarioSteps(),
     ...VM_CASE_NAMES.map(guestStep),
     ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),

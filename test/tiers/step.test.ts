@@ -63,3 +63,14 @@ test.each([
   expect(await run(steps)).toMatchObject([{ verdict: 'failed' }]);
   expect(await run(steps)).toMatchObject([{ verdict }]);
 });
+
+test('a background step runs beside the others, at idle priority', async () => {
+  const meet = (own: string, other: string) =>
+    `chrt --pid $$ > ${own}; timeout 60 sh -c 'until [ -e ${other} ]; do sleep 0.01; done'`;
+  const results = await run([
+    step('a', meet('a.policy', 'b.policy')),
+    { ...step('b', meet('b.policy', 'a.policy')), isBackground: true },
+  ]);
+  expect(results).toMatchObject([{ verdict: 'passed' }, { verdict: 'passed' }]);
+  expect(readFileSync(join(directory, 'b.policy'), 'utf8')).toContain('SCHED_IDLE');
+});

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Exception } from './exceptions.js';
 import { readTestResults } from './test-results.js';
@@ -12,6 +13,8 @@ export interface Step {
   env?: Record<string, string>;
   /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
   isVitest?: boolean;
+  /** Whether the step only computes. Load cannot disturb it, so it runs at idle priority beside the other steps. */
+  isBackground?: boolean;
   knownFailure?: Exception | undefined;
   flaky?: Exception | undefined;
 }
@@ -29,10 +32,11 @@ export interface StepResult {
 
 /** The limit only ends a step that hangs. */
 const TIME_LIMIT = ['--signal=INT', '--kill-after=60', '90m'];
+const IDLE_PRIORITY = ['chrt', '--idle', '0'];
 
-async function execute({ command, env }: Step, log: string, interrupted?: AbortSignal): Promise<boolean> {
+async function execute({ command, env, isBackground }: Step, log: string, interrupted?: AbortSignal): Promise<boolean> {
   const output = openSync(log, 'w');
-  const child = spawn('timeout', [...TIME_LIMIT, ...command], {
+  const child = spawn('timeout', [...TIME_LIMIT, ...(isBackground ? IDLE_PRIORITY : []), ...command], {
     env: { ...process.env, NO_COLOR: '1', ...env },
     stdio: ['ignore', output, output],
   });
@@ -82,18 +86,24 @@ export class StepRunner {
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as StepResult) : undefined;
   }
 
-  /** Runs the steps that have no result yet or have failed, `jobs` at a time. */
+  /** Runs the steps that have no result yet or have failed: `jobs` at a time, and one background step for each core. */
   async resume(steps: readonly Step[], jobs: number, print: (line: string) => void): Promise<void> {
     const waiting = steps.filter((step) => (this.resultOf(step)?.verdict ?? 'failed') === 'failed');
-    const work = async (): Promise<void> => {
-      while (waiting.length > 0 && !this.#interrupted.aborted) {
-        const step = waiting.shift()!;
-        print(`[${steps.length - waiting.length}/${steps.length}] ${step.name} ...`);
+    let started = steps.length - waiting.length;
+    const work = async (queue: Step[]): Promise<void> => {
+      while (queue.length > 0 && !this.#interrupted.aborted) {
+        const step = queue.shift()!;
+        print(`[${++started}/${steps.length}] ${step.name} ...`);
         const result = await this.#run(step);
         if (result) print(`${result.verdict}: ${step.name} (${result.seconds} s)`);
       }
     };
-    await Promise.all(Array.from({ length: jobs }, work));
+    const foreground = waiting.filter(({ isBackground }) => !isBackground);
+    const background = waiting.filter(({ isBackground }) => isBackground);
+    await Promise.all([
+      ...Array.from({ length: jobs }, () => work(foreground)),
+      ...Array.from({ length: availableParallelism() }, () => work(background)),
+    ]);
   }
 
   /** Returns null, and stores nothing, if the step was interrupted. */

@@ -17,7 +17,13 @@ import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulat
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import { buildRelease, RELEASES, shippedScenarios, whyReleasesUnavailable, type Release } from '../../release.js';
+import {
+  buildRelease,
+  SELECTED_RELEASES,
+  shippedScenarios,
+  whyReleasesUnavailable,
+  type Release,
+} from '../../release.js';
 import { repetitions } from '../../repetitions.js';
 import { SEED } from '../../seed.js';
 
@@ -83,5 +89,5 @@ describe('recorded by this version:', () => {
 const reason = whyReleasesUnavailable();
 if (reason !== null) test.skip(`recorded by a release ${reason}`);
 else
-  for (const release of RELEASES)
+  for (const release of SELECTED_RELEASES)
     describe(`recorded by ${release}:`, () => testScenarios(shippedScenarios(release), release));
