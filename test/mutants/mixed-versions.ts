@@ -7,15 +7,18 @@ import type { Mutant, SourceEdit } from './mutant.js';
 const KNOWN_FAULTS: readonly SourceEdit[] = [
   // Two histories share a term after a force.
   { file: 'src/simulation/explorer/aim/procedures.ts', find: 'draw: secondPowerCut,', replace: 'draw: forcedQuorum,' },
-  // A tie-breaker on a node becomes a voter.
-  { file: 'src/simulation/explorer/aim/site.ts', find: 'OnNode: !hasArbiter', replace: 'OnNode: false' },
-  // A node that was rolled back stays offline, so only daemons of this version are rolled back.
-  {
-    file: 'drivers/simulator/daemon/daemon.ts',
-    find: 'rollBack(): void {',
-    replace: 'rollBack(): void { if (this.#snapshot.seed % 2) return;',
-  },
 ];
+
+/** The last release does not divide the state of a network into parts. */
+const FLAT_NETS: readonly SourceEdit[] = [
+  { file: 'timely-nic-failover.ts', part: 'evaluation' },
+  { file: 'timely-nic-failover.ts', part: 'outcomes' },
+  { file: 'checked-shortcuts.ts', part: 'evaluation' },
+].map(({ file, part }) => ({
+  file: `src/simulation/invariant/${file}`,
+  find: `net.${part}.`,
+  replace: `(net.${part} ?? net).`,
+}));
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
@@ -52,15 +55,15 @@ import { upgradeStatus } from '../../../src/client/released-status.js';`,
         file: 'src/simulation/invariant/no-false-downtime.ts',
         find: 'export class NoFalseDowntimeInvariant',
         replace: `import { PackageAvailabilityLogger as ReleasedLogger } from ${JSON.stringify(join(released, '../../uptime/watch.js'))};
+import { Node as CurrentNode } from '../../core/node.js';
 export class NoFalseDowntimeInvariant`,
       },
       {
         file: 'src/simulation/invariant/no-false-downtime.ts',
         find: 'new PackageAvailabilityLogger(',
-        replace: 'new (machine.availability ? PackageAvailabilityLogger : ReleasedLogger)(',
+        replace: 'new (machine instanceof CurrentNode ? PackageAvailabilityLogger : ReleasedLogger)(',
       },
-      // The last release rejects this key.
-      { file: 'src/simulation/explorer/cluster-file.ts', find: "{ onTargetLoss: 'keep' }", replace: '{}' },
+      ...FLAT_NETS,
       ...KNOWN_FAULTS,
     ],
   };
