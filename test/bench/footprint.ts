@@ -10,6 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { FRUGAL } from '../../src/cli/setup/pause-tolerance.js';
 import { poll, waitUntil } from '../kit/wait.js';
 import { parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
@@ -47,8 +49,11 @@ const COMMAND_MS = 150;
 
 type Program = 'baton' | 'keepalived';
 
-/** The public network of a node. In both set-ups a client pings each floating address every millisecond. */
-type SetUp = 'one interface, IPv4' | 'standby interface, IPv4 and IPv6';
+/** The public network of a node. In every set-up a client pings each floating address every millisecond. */
+type SetUp =
+  | 'one interface, IPv4'
+  | 'one interface, IPv4, timing for virtual machines'
+  | 'standby interface, IPv4 and IPv6';
 
 interface IdleCost {
   program: Program;
@@ -212,10 +217,10 @@ async function measureKeepalived(plan: Plan): Promise<IdleCost[]> {
   }
 }
 
-async function measureWithStandby(plan: Plan): Promise<IdleCost[]> {
-  const lab = await startBenchLab(standbyNetwork('plain', 'dual-stack'), true);
+async function measureSetUp(setUp: SetUp, network: Scenario, plan: Plan): Promise<IdleCost[]> {
+  const lab = await startBenchLab(network, true);
   try {
-    return await measureIdle(lab, 'baton', 'standby interface, IPv4 and IPv6', plan);
+    return await measureIdle(lab, 'baton', setUp, plan);
   } finally {
     await destroyLab(lab);
   }
@@ -227,7 +232,12 @@ async function measure(plan: Plan, say: (line: string) => void): Promise<Costs> 
   try {
     const idle = await Promise.all([
       measureIdle(lab, 'baton', 'one interface, IPv4', plan),
-      measureWithStandby(plan),
+      measureSetUp(
+        'one interface, IPv4, timing for virtual machines',
+        takeoverNetwork({ ...TIMING, cluster: FRUGAL }, 1, undefined, NODES),
+        plan,
+      ),
+      measureSetUp('standby interface, IPv4 and IPv6', standbyNetwork('plain', 'dual-stack'), plan),
       measureKeepalived(plan),
     ]);
     say('idle: measured');
@@ -244,7 +254,7 @@ function missedBy({ idle, startMs, commandMs }: Costs): string[] {
     found <= most ? [] : [`${what}: ${found.toFixed(1)} ${unit}, budget ${most} ${unit}`];
   const median = (values: readonly number[]): number => computeSpread(values)?.median ?? NaN;
   return [
-    // The budgets were set for one interface. The larger set-up is only reported.
+    // The budgets were set for one interface. The other set-ups are only reported.
     ...idle.flatMap(({ program, setUp, afterS, cpuPercent, memoryMb: mb }) =>
       program === 'keepalived' || setUp !== 'one interface, IPv4'
         ? []

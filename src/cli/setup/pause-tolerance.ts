@@ -18,7 +18,7 @@ const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: (?:${TOLERANT}|5s) 
  * This timing has the same limits with half as many wake-ups. A pause can begin just before a heartbeat, so the timeout is
  * slightly longer. It would slow down an interface failover.
  */
-const FRUGAL = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
+export const FRUGAL = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
 
 /** A file that already has a timing keeps it. */
 export function toleratePauses(file: ConfigEditor, cause: PauseCause | null, isFrugal = false): void {
