@@ -25,7 +25,7 @@ it.concurrent.for(BOND_MODES)(
         const measurement = JSON.parse(output.trimEnd().split('\n').at(-1)!) as Measurement;
         const faults = findFaults(name, measurement);
         fixture.report(`${bond}: ${faults.length === 0 ? `${name}: no fault` : faults.join('\n')}`);
-        expect.soft(faults).toEqual([]);
+        expect.soft(faults, faults[0]).toEqual([]);
       }
     }),
 );
