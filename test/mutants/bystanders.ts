@@ -22,8 +22,8 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
       },
     ],
     caughtBy: ['S1', 'S4', 'S25', 'S24', 'L1', 'L3'],
-    aim: 'bystanders',
-    seed: 1,
+    aim: 'role-transfer',
+    seed: 4,
   },
   {
     name: 'late-write-silences-voter',

@@ -1,5 +1,12 @@
 /** Planted bugs in leases and the gate, which determine how long a node may serve and enforce that limit. */
-import type { Mutant } from './mutant.js';
+import type { Mutant, SourceEdit } from './mutant.js';
+
+/** Makes every renewal a transaction, as on a host where the packets do not work. This edit is no bug by itself. */
+const RENEW_BY_TRANSACTIONS: SourceEdit = {
+  file: 'drivers/simulator/daemon/gate-worker.ts',
+  find: '!written || !timeouts ||',
+  replace: 'true ||',
+};
 
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
@@ -20,6 +27,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'renewal-not-armed',
     plants: 'the gate accepts an update no matter how long ago the lease was checked',
     edits: [
+      RENEW_BY_TRANSACTIONS,
       {
         file: 'drivers/gate-write.ts',
         find: "    yield { do: 'arm', held: order.held, relays: order.relays ?? [], forMs: tokenMs };",
@@ -34,6 +42,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'gate-stays-open',
     plants: 'the nftables element for the lease has no timeout, so only the daemon can close the gate',
     edits: [
+      RENEW_BY_TRANSACTIONS,
       {
         file: 'drivers/gate-write.ts',
         find: "yield { do: 'act', held, relays, forMs }",
@@ -123,6 +132,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'gate-written-too-long',
     plants: 'the remaining lease time is written to the kernel without subtracting the time that the update took',
     edits: [
+      RENEW_BY_TRANSACTIONS,
       {
         file: 'drivers/gate-write.ts',
         find: 'leaseEnd - now() - tokenMs - SLACK_MS',
