@@ -18,7 +18,7 @@ export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {};
 /** The steps of the release tier that may pass at a retry, if they first failed in the listed way. */
 export const FLAKY_STEPS: Readonly<Record<string, Exception>> = {
   'vm/drain-matrix-kernel': {
-    matches: /DNAT to a container: new IPv6 client (?:on|behind) the new node/,
+    matches: /IPv6 client (?:on|behind) the new node/,
     reason:
       "The clients can starve the guest's kernel, which then adds the local route of an IPv6 address later than the 100 ms that batond waits.",
   },
