@@ -203,8 +203,7 @@ export async function measureMove(name: SetUpName, bond?: BondMode): Promise<Mea
     await startCluster(lab);
     // On a busy host, a client that waits for the processor would otherwise look stuck.
     // Real-time priority would let its garbage collector spin while it waits for a helper thread, and stall the daemons.
-    // Bonds are tested in guests, whose clocks ignore the host's load. There, the clients would starve the kernel's work queues.
-    if (bond === undefined) for (const { pid } of processes.values()) setPriority(pid, CLIENT_NICENESS);
+    for (const { pid } of processes.values()) setPriority(pid, CLIENT_NICENESS);
     return await observeMove(lab, servers, clients);
   } catch (cause) {
     const events = lab.journal().map((entry) => JSON.stringify(entry));

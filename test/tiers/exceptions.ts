@@ -20,6 +20,6 @@ export const FLAKY_STEPS: Readonly<Record<string, Exception>> = {
   'vm/drain-matrix-kernel': {
     matches: /IPv6 client (?:on|behind) the new node/,
     reason:
-      "The clients can starve the guest's kernel, which then adds the local route of an IPv6 address later than the 100 ms that batond waits.",
+      'A busy guest can add the local route of an IPv6 address later than the 100 ms that batond waits, which probably disturbs these clients.',
   },
 };
