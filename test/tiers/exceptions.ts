@@ -16,10 +16,4 @@ export const ALLOWED_SKIPS: readonly Exception[] = [
 export const KNOWN_FAILURES: Readonly<Record<string, Exception>> = {};
 
 /** The steps of the release tier that may pass at a retry, if they first failed in the listed way. */
-export const FLAKY_STEPS: Readonly<Record<string, Exception>> = {
-  'vm/drain-matrix-kernel': {
-    matches: /IPv6 client (?:on|behind) the new node/,
-    reason:
-      'A busy guest can add the local route of an IPv6 address later than the 100 ms that batond waits, which probably disturbs these clients.',
-  },
-};
+export const FLAKY_STEPS: Readonly<Record<string, Exception>> = {};

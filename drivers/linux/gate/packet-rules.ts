@@ -34,7 +34,7 @@ export const LOOPBACK_IFINDEX = 1;
 export const RENEWAL_CHAIN = 'renew';
 /** A key has the form of an IPv4 address, because nft(8) can list and load that in every family. */
 export const RENEWAL_KEY_BYTES = 4;
-const KEYS_MAX = 65_535;
+const KEYS_MAX = 65_536;
 export const KEY_SET = dynamic(timed('renew_keys', TYPE.ipv4, RENEWAL_KEY_BYTES), KEYS_MAX);
 export const TOKEN_SET = dynamic(timed('renew_token', TYPE.ipv4, RENEWAL_KEY_BYTES), KEYS_MAX);
 

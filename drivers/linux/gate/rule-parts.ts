@@ -175,7 +175,11 @@ export const timed = (name: string, keyType: number, keyLength: number): NftSet 
   ...plain(name, keyType, keyLength),
   flags: NFT_SET_TIMEOUT,
 });
-/** Returns the set as one to which rules may add up to `size` elements with timeouts. */
+/**
+ * Returns the set as one to which rules may add up to `size` elements with timeouts. The kernel sizes a new hash table by
+ * the low 16 bits of `size`, and shrinks an empty one in a work queue, which delays new IPv6 addresses (`local-route.ts`).
+ * A large size should therefore be a multiple of 65,536.
+ */
 export const dynamic = (set: NftSet, size: number): NftSet => ({ ...set, flags: NFT_SET_TIMEOUT | NFT_SET_EVAL, size });
 export const setOfAddresses = (name: string, ip: IpFamily): NftSet => plain(name, ip.addressType, ip.addressBytes);
 export const setOfFlows = (name: string, { addressType, addressBytes }: IpFamily): NftSet =>
