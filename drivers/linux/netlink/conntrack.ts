@@ -109,6 +109,8 @@ export interface TrackedFlow extends FlowEnds {
 export interface ListingOptions {
   /** Skips the entries without any translation, at little cost. */
   onlyNat?: boolean;
+  /** Skips nearly all entries, at little cost, other than the inbound ones whose answers go to one of these addresses. */
+  onlyAnsweredTo?: readonly string[];
 }
 
 /** Returns the number of entries in this network namespace, which is 0 if the host does not track connections. */
@@ -143,13 +145,13 @@ export async function listTrackedFlows(
 export async function scanTrackedFlows(
   addresses: readonly string[],
   visit: (flow: TrackedFlow) => void,
-  { onlyNat = false }: ListingOptions = {},
+  { onlyNat = false, onlyAnsweredTo }: ListingOptions = {},
 ): Promise<void> {
   if (addresses.length === 0 || countTrackedFlows() === 0) return;
   const wanted = new Set(addresses);
-  const ips = addresses.map((address) => Buffer.from(ipBytes(address)));
-  const endings = new Set(ips.map((ip) => ip.readInt32BE(ip.length - 4)));
-  const families = new Set(ips.map((ip) => (ip.length === 4 ? AF.inet : AF.inet6)));
+  const endings = endingsOf(addresses);
+  const answered = onlyAnsweredTo && endingsOf(onlyAnsweredTo);
+  const families = new Set(addresses.map((address) => (address.includes(':') ? AF.inet6 : AF.inet)));
   // The kernel could filter by one address, but it would walk its whole table again for each address and direction.
   const fixed = Uint8Array.of(families.size === 1 ? [...families][0]! : 0, 0, 0, 0);
   await withThreadedSession(NETLINK_NETFILTER, async (ask) => {
@@ -165,7 +167,7 @@ export async function scanTrackedFlows(
         }
         const [start, end] = [at + HEADER_BYTES, at + readU32(reply, at)];
         if (onlyNat && !hasNat(reply, start + FIXED_BYTES, end)) continue;
-        if (!hasAddressEnding(reply, start + FIXED_BYTES, end, endings)) continue;
+        if (!mayMatch(reply, start + FIXED_BYTES, end, endings, answered)) continue;
         // The copy lets the rest of the reply be freed.
         const flow = decodeFlow(Buffer.from(reply.subarray(start, end)), wanted);
         if (flow !== null) visit(flow);
@@ -236,18 +238,31 @@ function hasNat(reply: Buffer, start: number, end: number): boolean {
   return status >= 0 && (reply.readUInt32BE(status + 4) & (STATUS.sourceNat | STATUS.destinationNat)) !== 0;
 }
 
-/** Compares the last four bytes of an entry's addresses, which rules out unrelated entries without allocating. */
-function hasAddressEnding(reply: Buffer, start: number, end: number, endings: ReadonlySet<number>): boolean {
-  for (const direction of [CTA.original, CTA.reply]) {
-    const tuple = findAttribute(reply, start, end, direction);
-    const ip = tuple < 0 ? -1 : findAttribute(reply, tuple + 4, tuple + readU16(reply, tuple), CTA_TUPLE.ip);
-    if (ip < 0) return false;
-    // The attribute holds two addresses of the same length.
-    const length = readU16(reply, ip);
-    if (endings.has(reply.readInt32BE(ip + (length - 4) / 2)) || endings.has(reply.readInt32BE(ip + length - 4)))
-      return true;
-  }
-  return false;
+/** The last four bytes of each of several addresses. */
+type Endings = ReadonlySet<number>;
+
+const endingsOf = (addresses: readonly string[]): Endings =>
+  new Set(addresses.map((address) => Buffer.from(ipBytes(address).slice(-4)).readInt32BE()));
+
+/** Compares the endings of an entry's addresses, which rules out unrelated entries without allocating. */
+function mayMatch(bytes: Buffer, start: number, end: number, wanted: Endings, answered: Endings | undefined): boolean {
+  const original = findAddresses(bytes, start, end, CTA.original);
+  const reply = findAddresses(bytes, start, end, CTA.reply);
+  if (original < 0 || reply < 0) return false;
+  // Each attribute holds a source and a destination of the same length.
+  const length = readU16(bytes, original);
+  const source = (length - 4) / 2;
+  const destination = length - 4;
+  const isInbound = wanted.has(bytes.readInt32BE(original + destination));
+  const answersTo = bytes.readInt32BE(reply + destination);
+  if (answered !== undefined) return isInbound && answered.has(answersTo);
+  return isInbound || wanted.has(answersTo) || wanted.has(bytes.readInt32BE(original + source));
+}
+
+/** Returns the offset of the attribute with the two addresses of one direction, or -1. */
+function findAddresses(bytes: Buffer, start: number, end: number, direction: number): number {
+  const tuple = findAttribute(bytes, start, end, direction);
+  return tuple < 0 ? -1 : findAttribute(bytes, tuple + 4, tuple + readU16(bytes, tuple), CTA_TUPLE.ip);
 }
 
 /** Returns the offset of an attribute's header, or -1. */

@@ -15,7 +15,7 @@ import type { ResetPackage } from './reset-conditions.js';
 /** Returns whether a flow toward a virtual IP missed the translation. `own` holds this node's addresses. */
 export function isBypassing(flow: TrackedFlow, own: ReadonlySet<string>): boolean {
   if (flow.protocol !== IP_PROTOCOL.udp || !flow.isInbound || flow.isDestinationNat) return false;
-  return flow.isSourceNat || own.has(flow.remoteAddress);
+  return own.has(flow.reply.destination);
 }
 
 export class BypassingFlows {
@@ -33,8 +33,8 @@ export class BypassingFlows {
       ...Object.values(host).flatMap((nic) => nic.addresses.map(({ local }) => local)),
     ]);
     const bypassing: TrackedFlow[] = [];
-    await scanTrackedFlows(addresses, (flow) => {
-      if (isBypassing(flow, own)) bypassing.push(flow);
+    await scanTrackedFlows(addresses, (flow) => isBypassing(flow, own) && bypassing.push(flow), {
+      onlyAnsweredTo: [...own],
     });
     await deleteTrackedFlows(bypassing);
   }
