@@ -4,7 +4,7 @@
  * the kernel would load its connection tracking modules to answer it.
  */
 import { readFileSync } from 'node:fs';
-import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
+import { formatIp, ipBytes, ipFamily } from '../../../src/core/wire/ip.js';
 import { localAddressKey, type ConnectionKey } from '../connections/connection-key.js';
 import { AF } from '../native/socket.js';
 import { readU16, readU32 } from './host-order.js';
@@ -151,7 +151,7 @@ export async function scanTrackedFlows(
   const wanted = new Set(addresses);
   const endings = endingsOf(addresses);
   const answered = onlyAnsweredTo && endingsOf(onlyAnsweredTo);
-  const families = new Set(addresses.map((address) => (address.includes(':') ? AF.inet6 : AF.inet)));
+  const families = new Set(addresses.map((address) => (ipFamily(address) === 4 ? AF.inet : AF.inet6)));
   // The kernel could filter by one address, but it would walk its whole table again for each address and direction.
   const fixed = Uint8Array.of(families.size === 1 ? [...families][0]! : 0, 0, 0, 0);
   await withThreadedSession(NETLINK_NETFILTER, async (ask) => {
