@@ -1,24 +1,7 @@
 /** Builds an explorer in which each start of a daemon runs, at random, today's state machine or that of the last release. */
 import { dirname, join } from 'node:path';
 import { buildRelease, RELEASES } from '../release.js';
-import type { Mutant, SourceEdit } from './mutant.js';
-
-/** The explorer leaves out what provokes the known faults of the last release. No invariant is relaxed. */
-const KNOWN_FAULTS: readonly SourceEdit[] = [
-  // Two histories share a term after a force.
-  { file: 'src/simulation/explorer/aim/procedures.ts', find: 'draw: secondPowerCut,', replace: 'draw: forcedQuorum,' },
-];
-
-/** The last release does not divide the state of a network into parts. */
-const FLAT_NETS: readonly SourceEdit[] = [
-  { file: 'timely-nic-failover.ts', part: 'evaluation' },
-  { file: 'timely-nic-failover.ts', part: 'outcomes' },
-  { file: 'checked-shortcuts.ts', part: 'evaluation' },
-].map(({ file, part }) => ({
-  file: `src/simulation/invariant/${file}`,
-  find: `net.${part}.`,
-  replace: `(net.${part} ?? net).`,
-}));
+import type { Mutant } from './mutant.js';
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
   const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
@@ -63,8 +46,6 @@ export class NoFalseDowntimeInvariant`,
         find: 'new PackageAvailabilityLogger(',
         replace: 'new (machine instanceof CurrentNode ? PackageAvailabilityLogger : ReleasedLogger)(',
       },
-      ...FLAT_NETS,
-      ...KNOWN_FAULTS,
     ],
   };
 }
