@@ -3,11 +3,11 @@
  * that must send the notification.
  */
 import { serviceStates } from '../../render/alarm/service-state.js';
-import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { JournalLine } from '../../client/document.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import { lookUpCode, nicStateLabel } from '../../render/events/states.js';
 import type { NodeStatus } from '../../core/status.js';
+import { findArrival, type SeenPlacements } from './arrival.js';
 import type { NotificationContent } from './message.js';
 import { impactText } from './wording.js';
 import { shellWord } from '../../config/shell-quote.js';
@@ -45,8 +45,9 @@ export function notificationForEvent(
   line: JournalLine,
   status: NodeStatus,
   memory: StateFromEarlierEvents,
+  seen: SeenPlacements,
 ): NotificationContent | null {
-  const news = describeEvent(line, status, memory);
+  const news = describeEvent(line, status, memory, seen);
   if (news === null) return null;
   const { topic, severity } = NOTIFY_EVENTS[news.event];
   // Decide whether to add a sentence about the impact on clients. It is omitted while the node starts or stops, when
@@ -68,6 +69,7 @@ function describeEvent(
   line: JournalLine,
   status: NodeStatus,
   memory: StateFromEarlierEvents,
+  seen: SeenPlacements,
 ): NotificationContent | null {
   const { event, node, cause, to } = line;
   if (event === 'node-started') return describeNodeStart(line, status, memory);
@@ -78,7 +80,7 @@ function describeEvent(
       subject: `${node} was removed from the cluster`,
       text: `${node} reports: ${evidenceField(line, 'text')}`,
     };
-  if (event === 'package' && to === 'running') return describePackageStart(line, status, memory);
+  if (event === 'package' && to === 'running') return describePackageStart(line, status, memory, seen);
   if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
   if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);
   if (event === 'file') return describeConfigChange(line);
@@ -148,21 +150,32 @@ function describePackageStart(
   line: JournalLine,
   { packages }: NodeStatus,
   memory: StateFromEarlierEvents,
+  seen: SeenPlacements,
 ): NotificationContent | null {
   const { node, package: name = '', cause } = line;
   const epoch = evidenceField(line, 'epoch') ?? '';
   const isKnown = memory.epochs[name] === epoch || cause === 'adopted';
   memory.epochs[name] = epoch;
   if (isKnown) return null;
-  const reason = packages.find((it) => it.name === name && it.epoch === epoch)?.reasons?.at(-1);
-  if (reason === undefined) return { event: 'package-moved', text: `${name} moved to ${node}` };
-  const { from = node } = reason;
-  const why = reason.text === '' ? '' : ` (reason: ${reason.text})`;
-  const isFailure = from !== node && causeTraits(reason.cause).kind === 'failure';
-  const subject = `${name} ${from === node ? 'started on' : `${isFailure ? 'failed over' : 'moved'} from ${from} to`} ${node}`;
-  const news = { subject, text: `${subject}${why}` };
-  if (isFailure) return { ...news, event: 'package-failed-over', action: `For details, run \`baton why ${name}\`.` };
-  return { ...news, event: from === node ? 'package-started' : 'package-moved' };
+  const pkg = packages.find((it) => it.name === name && it.epoch === epoch);
+  const arrival = pkg && findArrival(pkg, seen);
+  if (!arrival) {
+    const reason = pkg?.reasons?.[0];
+    if (reason === undefined && seen[name]?.node !== node)
+      return { event: 'package-moved', text: `${name} moved to ${node}` };
+    return { event: 'package-started', ...withReason(`${name} started on ${node}`, reason?.text) };
+  }
+  const way = `from ${arrival.from} to ${node}`;
+  if (!arrival.isFailover) return { event: 'package-moved', ...withReason(`${name} moved ${way}`, arrival.reason) };
+  return {
+    event: 'package-failed-over',
+    ...withReason(`${name} failed over ${way}`, arrival.reason),
+    action: `For details, run \`baton why ${name}\`.`,
+  };
+}
+
+function withReason(subject: string, reason = ''): { subject: string; text: string } {
+  return { subject, text: reason === '' ? subject : `${subject} (reason: ${reason})` };
 }
 
 /** Reports a failed program, unless the `program-failed` alarm already covers it because the program is not restarted. */

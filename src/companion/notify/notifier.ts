@@ -6,8 +6,8 @@ import type { JournalLine } from '../../client/document.js';
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
-import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { NodeStatus } from '../../core/status.js';
+import { findArrival, type SeenPlacements } from './arrival.js';
 import { reviewBacklog } from './backlog.js';
 import { currentConditions } from './conditions.js';
 import {
@@ -40,7 +40,7 @@ export interface IncidentGroupingState {
   /** Whether batond was last shut down, as opposed to restarted. */
   wasStopped?: boolean;
   /** The node and epoch with which each package was last seen running. */
-  placements: Record<string, { node: string; epoch: string }>;
+  placements: SeenPlacements;
   held: HeldEvent[];
   /** The open incidents, keyed by receiver name. */
   incidents: Record<string, Incident[]>;
@@ -144,7 +144,7 @@ export class Notifier {
    * daemon no longer answers and `status` is outdated.
    */
   update(lines: readonly JournalLine[], status: NodeStatus, now: number, isCurrent = true): MessagesByReceiver {
-    const events = lines.flatMap((line) => this.#singles.read(line, status));
+    const events = lines.flatMap((line) => this.#singles.read(line, status, this.#grouping.placements));
     const conditions = this.#singles.withStoredKeys(currentConditions(status));
     const problems = isCurrent ? this.#tracker.update(conditions, lines, status, now) : null;
     if (problems !== null) events.push(...this.#singles.update(problems));
@@ -211,21 +211,23 @@ export class Notifier {
   #detectFailovers({ packages, node: self }: NodeStatus): Occurrence[] {
     const { placements } = this.#grouping;
     const wasLeftOut = (this.#tracker.rejoined ?? self) !== self;
-    return packages.flatMap(({ name, state, node, epoch, reasons }): Occurrence | [] => {
+    return packages.flatMap((pkg): Occurrence | [] => {
+      const { name, state, node, epoch } = pkg;
       if (state !== 'running' || node === null || epoch === null) return [];
-      const [before, reason] = [placements[name], reasons?.at(-1)];
+      const before = placements[name];
+      const arrival = findArrival(pkg, placements);
       placements[name] = { node, epoch };
       if (before === undefined || before.epoch === epoch || wasLeftOut) return [];
-      if (reason?.from === undefined || causeTraits(reason.cause).kind !== 'failure') return [];
+      if (!arrival?.isFailover) return [];
       return {
         key: `failover ${name}`,
         event: 'package-failed-over',
         severity: 'warning',
         isShared: true,
-        node: reason.from,
+        node: arrival.from,
         package: name,
         subject: `${name} failed over to ${node}`,
-        text: `${name} failed over from ${reason.from} to ${node}`,
+        text: `${name} failed over from ${arrival.from} to ${node}`,
         action: `To see the reason for the failover, run \`baton why ${name}\`.`,
       };
     });

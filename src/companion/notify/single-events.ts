@@ -5,6 +5,7 @@
 import type { JournalLine } from '../../client/document.js';
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS } from '../../config/model/notify-events.js';
 import type { NodeStatus } from '../../core/status.js';
+import type { SeenPlacements } from './arrival.js';
 import { FAILOVER_TAKES_MS, lastNodeOutage, type Condition } from './conditions.js';
 import { notificationForEvent, type StateFromEarlierEvents } from './event-notifications.js';
 import {
@@ -106,14 +107,14 @@ export class SingleEvents {
   }
 
   /** Returns the messages for one event log entry. It must be called with each new entry, in order. */
-  read(line: JournalLine, status: NodeStatus): SingleEvent[] {
+  read(line: JournalLine, status: NodeStatus, seen: SeenPlacements): SingleEvent[] {
     const events: SingleEvent[] = [];
     const outage = LAST_NODE_KEY in this.#raised ? null : lastNodeOutage(line, status);
     if (outage !== null) {
       this.#store(LAST_NODE_KEY, { ...outage, isShared: false, teller: status.node, beganAt: Date.parse(line.time) });
       events.push(this.#event(LAST_NODE_KEY));
     }
-    const news = notificationForEvent(line, status, this.#state);
+    const news = notificationForEvent(line, status, this.#state, seen);
     if (news === null) return events;
     const id = hashId(this.#origin.cluster, JSON.stringify(line));
     if (COPY_PROBLEM_EVENTS.includes(news.event)) this.#lastCopyFailure = { id, at: line.at, news };
