@@ -11,6 +11,7 @@ import { replaceFileSync } from '../../config/replace-file.js';
 import { isHostPrefix } from '../../config/values/address.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
+import { newClusterName } from '../setup/cluster-name.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { GenerateConfigCommand, interfaceFlag, nodeFlag, type SetupResult } from '../generate-config-command.js';
@@ -91,7 +92,7 @@ export default class Init extends GenerateConfigCommand {
     interface: interfaceFlag('the one whose subnet contains the address'),
     node: nodeFlag,
     cluster: Flags.string({
-      description: 'Name of the cluster (default: vip- and the first address, as in vip-10-0-0-100)',
+      description: 'Name of the cluster (default: the first address and a random suffix, as in vip-10-0-0-100-k3x9q)',
     }),
     'no-start': Flags.boolean({ description: 'Write the files and check the host, but do not start batond' }),
     'dry-run': Flags.boolean({ description: 'Print the configuration file, without changing anything' }),
@@ -152,7 +153,7 @@ export default class Init extends GenerateConfigCommand {
 
   /** `served` has the virtual IPs of an earlier run, which this host may hold. */
   private async draftFile(request: InitRequest, key: string, served: PlacedAddress[]): Promise<ConfigDraft> {
-    const { self, addresses, checks, cluster = clusterNameFor(addresses[0]!.address), interfaces } = request;
+    const { self, addresses, checks, cluster = newClusterName(addresses[0]!.address), interfaces } = request;
     const also = addresses.flatMap(({ nic }) => nic ?? []);
     const wanted = addresses.filter((it) => !it.nic && !isLinkLocal(it.address)).map(({ address }) => address);
     const { found, host } = await this.surveyHost(wanted, [...interfaces, ...also]);
@@ -222,11 +223,6 @@ export default class Init extends GenerateConfigCommand {
     const { ok, stderr } = await runBatonCommand(args, { timeoutMs: APPLY_WITHIN_MS });
     if (!ok) throw new CommandFailure(stderr.trim().replace(/^baton: /gm, ''));
   }
-}
-
-/** A cluster that was named after its first host would read like that host in notifications: "[alpha] alpha is offline". */
-function clusterNameFor(address: string): string {
-  return ['vip', ...address.split(/[.:]/).filter((part) => part !== '')].join('-');
 }
 
 function findOtherName(present: Cluster, { self, cluster }: InitRequest): string | null {
