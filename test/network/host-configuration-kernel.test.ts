@@ -69,6 +69,7 @@ ${hasIpv6 ? `method=manual\naddress1=fd${net}::1/64,fd${net}::fe\nroute-metric=$
 
 const netplanEntry = ({ nic, net, metric, hasIpv6 }: PrimaryNic): string => `    ${nic}:
       accept-ra: false
+      ignore-carrier: true
       addresses: [10.${net}.0.1/24${hasIpv6 ? `, 'fd${net}::1/64'` : ''}]
       routes:
         - { to: default, via: 10.${net}.0.254, metric: ${metric} }
@@ -109,7 +110,7 @@ const MANAGERS: Manager[] = [
     restart: 'ln -sf /bin/true /usr/bin/udevadm; netplan apply',
     files: {
       '/etc/netplan/50-host.yaml': `network:\n  ethernets:\n${PRIMARY_NICS.map(netplanEntry).join('')}`,
-      '/etc/netplan/60-installer.yaml': 'network: { ethernets: { eth1: { dhcp4: true } } }',
+      '/etc/netplan/60-installer.yaml': 'network: { ethernets: { eth1: { dhcp4: true, optional: true } } }',
       '/etc/systemd/network/05-baton.network': UNMANAGED_STANDBY,
       '/etc/network/interfaces': '',
     },
