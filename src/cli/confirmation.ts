@@ -29,9 +29,15 @@ export async function confirmHarm(warnings: readonly string[], { yes, force, jso
   if (!asks) return;
   printPrompt(`Continue? Enter cancels. Without an answer, baton continues in ${CONTINUES_AFTER_S} s. [y/N] `);
   const answer = await readAnswer();
-  if (answer === null) printLines('stdout', ['']);
-  else if (!/^y(?:es)?$/i.test(answer.trim()))
-    throw new CommandFailure('the command was canceled, and nothing was changed');
+  if (answer === null) return printLines('stdout', ['']);
+  const word = answer.trim().toLowerCase();
+  if (['y', 'yes'].includes(word)) return;
+  const canceled = 'the command was canceled, and nothing was changed';
+  if (['', 'n', 'no'].includes(word)) throw new CommandFailure(canceled);
+  // The line is not quoted, because a line of a script can contain a secret.
+  throw new CommandFailure(
+    `${canceled}\nThe question consumed a line of input that was neither yes nor no. If that line belongs to a script, it has not run.\nIn a script, add --yes.`,
+  );
 }
 
 /** Returns null at the time limit. The end of the input is no answer. */

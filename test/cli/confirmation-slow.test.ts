@@ -17,10 +17,19 @@ interface Case {
   types?: string;
   asks: boolean;
   continues: boolean;
+  reportsConsumedLine?: true;
 }
 
 const CASES: Case[] = [
   { why: 'Enter cancels', types: '\n', asks: true, continues: false },
+  { why: 'no cancels', types: 'No\n', asks: true, continues: false },
+  {
+    why: 'the next line of a script is no consent',
+    types: 'yes | apt upgrade\n',
+    asks: true,
+    continues: false,
+    reportsConsumedLine: true,
+  },
   { why: 'y continues', types: 'y\n', asks: true, continues: true },
   { why: 'a script with a terminal gives no answer', asks: true, continues: true },
   { why: 'nothing is lost', warnings: [], asks: false, continues: true },
@@ -39,7 +48,7 @@ test.concurrent.each(CASES)(
     // If nobody answers, the time limit expires at once.
     const program = `const { confirmHarm } = await import('${MODULE}');
     ${types === undefined ? 'const real = setTimeout; globalThis.setTimeout = (run, _, value) => real(run, 100, value);' : ''}
-    await confirmHarm(${JSON.stringify(warnings)}, ${JSON.stringify(flags)}).then(() => console.log('went on'), () => {});`;
+    await confirmHarm(${JSON.stringify(warnings)}, ${JSON.stringify(flags)}).then(() => console.log('went on'), (error) => console.log(error.message));`;
     const run = [process.execPath, '--input-type=module', '-e', program].map(shellQuote).join(' ');
     const child = spawn('script', ['-qec', shell.replace('RUN', run), '/dev/null']);
     let output = '';
@@ -51,6 +60,7 @@ test.concurrent.each(CASES)(
     await once(child, 'close');
     const seen = ['warning: web is lost', '[y/N]', 'went on'].map((text) => output.includes(text));
     expect(seen, output).toEqual([warnings.length > 0, asks, continues]);
+    expect(/consumed a line[^]*--yes/.test(output), output).toBe(testCase.reportsConsumedLine ?? false);
   },
   60_000,
 );
