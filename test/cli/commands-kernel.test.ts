@@ -164,6 +164,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     expect(run('why', 'eth1').stdout).toMatch(
       /^eth1 {2}standby interface of network public, up [^]*\npublic: the addresses move from eth0 to eth1 /,
     );
+    expect(json<{ subject: string }>('why', 'alpha/eth1').subject).toBe('eth1');
     expect(run('why', 'alpha').stdout).toMatch(
       /^alpha {2}this node; [^]*\n\nRecent events from the event log of alpha:\n.* node-started /,
     );

@@ -1,6 +1,8 @@
-/** Tests which event log entries `baton why` shows from the time before a restart. */
+/** Tests which subjects `baton why` accepts, and which event log entries it shows from the time before a restart. */
 import { expect, it } from 'vitest';
-import { eventsAboutSubject } from '../../src/render/text/subject.js';
+import { colorizerFor } from '../../src/render/text/colors.js';
+import { peerNicDetailText } from '../../src/render/text/links-text.js';
+import { eventsAboutSubject, findPeerNic } from '../../src/render/text/subject.js';
 import type { JournalLine } from '../../src/client/document.js';
 import { emptyNodeStatus } from './bare-status.js';
 
@@ -34,4 +36,15 @@ it.each([
   ['arbiter', ['alarm-raised']],
 ])('baton why %s selects only the events about that subject', (subject, events) => {
   expect(eventsAboutSubject(subject, emptyNodeStatus, JOURNAL).map(({ event }) => event)).toEqual(events);
+});
+
+it.each([
+  ['alive', /^beta\/eth0 {2}down/],
+  ['lost', /^beta\/eth0 {2}unknown/],
+] as const)('baton why NODE/NIC describes an interface of a peer that is %s', (health, heading) => {
+  const peer = { node: 'beta', health, since: 0, nicHealth: { eth0: { health: 'down', reason: 'carrier' } } } as const;
+  const status = { ...emptyNodeStatus, peers: [peer] };
+  const found = ['beta/eth0', 'beta/eth9', 'gamma/eth0', 'beta'].map((word) => findPeerNic(word, status));
+  expect(found).toEqual([{ peer, nic: 'eth0' }, null, null, null]);
+  expect(peerNicDetailText(peer, 'eth0', status, colorizerFor({ isTTY: false }))[0]).toMatch(heading);
 });

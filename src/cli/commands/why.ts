@@ -7,11 +7,16 @@ import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
-import { nicDetailText } from '../../render/text/links-text.js';
+import { nicDetailText, peerNicDetailText } from '../../render/text/links-text.js';
 import { isoTimeConverter } from '../output/status-document.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
-import { eventsAboutSubject, resolveVirtualIpToPackageName } from '../../render/text/subject.js';
+import {
+  eventsAboutSubject,
+  findPeerNic,
+  resolveOwnNicName,
+  resolveVirtualIpToPackageName,
+} from '../../render/text/subject.js';
 
 /**
  * The maximum number of decisions to show, and of event log lines from before batond started. More would push the
@@ -47,7 +52,8 @@ export default class Why extends BatonCommand {
   static override enableJsonFlag = true;
   static override args = {
     subject: Args.string({
-      description: 'Name of a package, node, interface or network, a virtual IP, or the word "arbiter" or "key"',
+      description:
+        'Name of a package, node, interface (NIC or NODE/NIC) or network, a virtual IP, or the word "arbiter" or "key"',
       required: true,
     }),
   };
@@ -63,7 +69,12 @@ export default class Why extends BatonCommand {
       journal: await control.journal(),
     }));
     const { status } = daemon;
-    const subject = resolveVirtualIpToPackageName(args.subject, status);
+    const subject = resolveVirtualIpToPackageName(resolveOwnNicName(args.subject, status), status);
+    const remote = findPeerNic(subject, status);
+    if (remote !== null) {
+      for (const line of peerNicDetailText(remote.peer, remote.nic, status, paint)) this.log(line);
+      return { subject, avoided: [], decisions: [], earlier: [] };
+    }
     const moment = isoTimeConverter(daemon, Date.now());
     const nic = status.nics.find(({ name }) => name === subject);
     // If the subject is a NIC, include the decisions about its network, because the active NIC is chosen per network.
@@ -75,6 +86,8 @@ export default class Why extends BatonCommand {
     known.push(status.node, ...status.peers.map(({ node }) => node));
     if (status.membership?.arbiter !== undefined) known.push('arbiter');
     known.push('key');
+    for (const { node, nicHealth = {} } of status.peers)
+      known.push(...Object.keys(nicHealth).map((name) => `${node}/${name}`));
     const peer = status.peers.find(({ node }) => node === subject);
     const isNode = peer !== undefined || subject === status.node;
     const hasNoDecisions = isNode || subject === 'arbiter';

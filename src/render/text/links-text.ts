@@ -5,7 +5,7 @@ import { measuredPaths } from '../measured-paths.js';
 import { nicStateLabel } from '../events/states.js';
 import type { LagPort } from '../../core/input.js';
 import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
-import type { NicHealth, NicStatus, NodeStatus } from '../../core/status.js';
+import type { NicCondition, NicHealth, NicStatus, NodeStatus, PeerStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { linksByNic } from './connectivity.js';
 import { formatErrors, formatLatency, formatSpeed, formatSwitchPort } from './link-words.js';
@@ -28,7 +28,7 @@ export function colorByNicHealth(health: NicHealth, text: string, paint: Coloriz
   }
 }
 
-export function nicHealthText(nic: NicStatus, paint: Colorizer): string {
+export function nicHealthText(nic: NicCondition, paint: Colorizer): string {
   const reason = nic.reason === undefined ? '' : ` ${nic.reason}`;
   const text = nicStateLabel(`${nic.health}${reason}`);
   // A NIC that is up but has a reason attached has not failed, but deserves attention.
@@ -128,6 +128,20 @@ export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Coloriz
   lines.push(...labeled('avoided', avoidancesOf(nic.name, status).map(avoidanceText).map(paint.warn)));
   if (nic.locked) lines.push(`  locked         ${paint.warn(`by ${nic.locked.owner}: ${nic.locked.reason}`)}`);
   return lines;
+}
+
+/** Formats what this node knows about a NIC of another node. */
+export function peerNicDetailText(peer: PeerStatus, nic: string, status: NodeStatus, paint: Colorizer): string[] {
+  const name = `${peer.node}/${nic}`;
+  const reported = peer.health === 'alive' ? peer.nicHealth?.[nic] : undefined;
+  const state = reported ? nicHealthText(reported, paint) : paint.warn(`unknown (${peer.node} does not report it now)`);
+  return [
+    `${paint.bold(name)}  ${state}`,
+    ...linkRows(peer.links?.[nic]),
+    ...labeled('paths', pathTable(name, status, paint)),
+    '',
+    `For the decisions about this interface, run on ${peer.node}: baton why ${nic}`,
+  ];
 }
 
 export function linksText({ status }: DaemonStatus, paint: Colorizer): string[] {

@@ -1,7 +1,7 @@
 /** Selects the events and alarms that concern a given package, node, NIC or network. */
 import type { JournalLine } from '../../client/document.js';
 import { eventTraits } from '../../core/event-catalog.js';
-import type { NodeStatus } from '../../core/status.js';
+import type { NodeStatus, PeerStatus } from '../../core/status.js';
 
 /** Returns the events that concern `subject`. `status` must come from the node that wrote the event log. */
 export function eventsAboutSubject(
@@ -28,4 +28,17 @@ export function eventsAboutSubject(
 export function resolveVirtualIpToPackageName(token: string, { packages }: NodeStatus): string {
   const address = token.replace(/\/\d+$/, '').toLowerCase();
   return packages.find(({ addresses }) => addresses.includes(address))?.name ?? token;
+}
+
+/** Returns the plain name of a NIC of this node that is written as NODE/NIC, or else the word itself. */
+export function resolveOwnNicName(token: string, { node, nics }: NodeStatus): string {
+  return nics.find(({ name }) => token === `${node}/${name}`)?.name ?? token;
+}
+
+/** Finds the NIC of a peer that is written as NODE/NIC. A peer that has not reported its NICs may have any. */
+export function findPeerNic(token: string, { peers }: NodeStatus): { peer: PeerStatus; nic: string } | null {
+  const peer = peers.find(({ node }) => token.startsWith(`${node}/`));
+  if (peer === undefined) return null;
+  const nic = token.slice(peer.node.length + 1);
+  return peer.nicHealth === undefined || Object.hasOwn(peer.nicHealth, nic) ? { peer, nic } : null;
 }
