@@ -21,7 +21,7 @@ const ENTRY_POINTS = {
   'at-once': 'src/cli/fast-path.ts',
 };
 
-const isCommand = (path) => path.startsWith('src/cli/commands/') || path === 'src/cli/main.ts';
+const isCommand = (path) => /^src\/cli\/(commands|hooks)\//.test(path) || path === 'src/cli/main.ts';
 
 /** Optional dependencies that Bunyan tries to load and can run without. */
 const OMITTED_MODULES = ['dtrace-provider', 'mv', 'moment', 'safe-json-stringify', 'source-map-support'];

@@ -1,6 +1,16 @@
 /** The released versions of baton. Each is built once from this repository's history into `node_modules/.cache`, with today's dependencies. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
@@ -77,10 +87,19 @@ function bundle(home: string, sources: string[]): void {
   execFileSync(process.execPath, ['--input-type=module', '-e', script, ...sources], { cwd: home });
 }
 
+/** Releases up to 0.7.0 load a plugin for unknown commands, which is not among today's dependencies. */
+function omitNotFoundPlugin(home: string): void {
+  const path = join(home, 'package.json');
+  const manifest = JSON.parse(readFileSync(path, 'utf8')) as { oclif: { plugins?: string[] } };
+  manifest.oclif.plugins = (manifest.oclif.plugins ?? []).filter((name) => name !== '@oclif/plugin-not-found');
+  writeFileSync(path, JSON.stringify(manifest, null, 2));
+}
+
 function buildInto(directory: string, release: Release): void {
   mkdirSync(join(directory, 'build/Release'), { recursive: true });
   const parts = ['bin', 'src', 'drivers', 'binding.gyp', 'package.json', 'tsconfig.json'];
   execFileSync('tar', ['-x'], { cwd: directory, input: git('archive', COMMITS[release], ...parts) });
+  omitNotFoundPlugin(directory);
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   const sources = files.filter((it) => /(?<!\.d)\.ts$/.test(it));
   const layout = { absWorkingDir: directory, outdir: 'dist', outbase: '.' };

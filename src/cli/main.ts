@@ -6,11 +6,7 @@ import { Config, run, settings } from '@oclif/core';
 import { Exit, handle } from '@oclif/core/handle';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../config/version.js';
-import { EXIT } from './exit.js';
 import { escapeControlCharacters } from '../config/reading/characters.js';
-
-/** The exit code of oclif's not-found plugin. */
-const UNKNOWN_COMMAND = 127;
 
 /** How long an open connection or a hung child process may keep the process alive after its command has finished. */
 const EXIT_GRACE_MS = 2000;
@@ -38,8 +34,7 @@ export async function runCommand(args: readonly string[]): Promise<void> {
     await run(isPlain || isOwnCommand(await Config.load(options), args) ? [...args] : escaped, options);
     setTimeout(() => Exit.exit(Number(process.exitCode ?? 0)), EXIT_GRACE_MS).unref();
   } catch (error) {
-    const { oclif } = error as { oclif?: { exit?: number } };
-    if (oclif?.exit === UNKNOWN_COMMAND) oclif.exit = EXIT.usage;
+    const { oclif } = error as { oclif?: unknown };
     // An unexpected error may quote any input. oclif's own errors contain its colors.
     if (oclif === undefined && error instanceof Error)
       Object.defineProperty(error, 'message', { value: escapeControlCharacters(error.message) });
