@@ -3,7 +3,13 @@
  * disk is replaced. It does no I/O, so that batond and the simulator can share it.
  */
 import { createHash } from 'node:crypto';
-import { withoutDraft, type RevisionOrigin, type RunningConfig, type ConfigTextId } from './revision.js';
+import {
+  withoutDraft,
+  type ConfigRollback,
+  type RevisionOrigin,
+  type RunningConfig,
+  type ConfigTextId,
+} from './revision.js';
 
 /** Matches the `key:` line, which may differ between nodes because each chooses where to store its key. */
 const KEY_LINE = /^key\s*:.*$/m;
@@ -33,6 +39,10 @@ export interface RevisionRecord {
   onDiskEquals?: ConfigTextId;
   /** The ID of a text that the cluster tried and rolled back. */
   rejected?: ConfigTextId;
+  /** The ID of the text that was tried, if `rejected` is this node's copy of it with other comments. */
+  rejectedEquals?: ConfigTextId;
+  /** It is absent if this node did not see the rollback, or if a version before 0.8.0 recorded it. */
+  rollback?: ConfigRollback;
   /** The history of revisions, with the newest last. */
   log: RevisionLogEntry[];
 }
@@ -67,17 +77,57 @@ export function selectStartupConfig(
 
 /** Returns the updated record for a node that now runs `file`. */
 export function withRunningConfig(record: RevisionRecord, file: RunningConfig, time?: string): RevisionRecord {
-  const { running, log } = record;
+  const { log } = record;
   const number = file.revision?.number;
   const isNew = number !== undefined && file.departs === undefined && log.at(-1)?.number !== number;
   return {
-    ...record,
+    ...withRejection(record, file),
     running: withoutDraft(file),
-    ...(running.fallback !== undefined && file.id !== running.id && { rejected: running.id }),
     log: isNew
       ? [...log, { number, id: file.id, ...(time !== undefined && { time }), ...file.origin }].slice(-LOG_KEPT)
       : log,
   };
+}
+
+/** Notes a text that ends during its probation, and forgets one that has passed a later probation. */
+function withRejection(record: RevisionRecord, file: RunningConfig): RevisionRecord {
+  const { running, rejected, rejectedEquals } = record;
+  if (running.fallback !== undefined && file.id !== running.id) {
+    const rollback = describeRollback(running, file);
+    return { ...withoutRejection(record), rejected: running.id, ...(rollback && { rollback }) };
+  }
+  const hasPassed = file.fallback === undefined && [rejected, rejectedEquals].includes(file.id);
+  return hasPassed ? withoutRejection(record) : record;
+}
+
+function describeRollback({ revision, fallback }: RunningConfig, next: RunningConfig): ConfigRollback | null {
+  if (revision === null || next.id !== fallback) return null;
+  if (next.departs === 'went-back')
+    return { revision: revision.number, why: 'this node could not reach a coordinator' };
+  const why = next.revision?.number === revision.number + 1 ? next.origin?.why : undefined;
+  return { revision: revision.number, ...(why !== undefined && { why }) };
+}
+
+/** The result has a `rollback` if restarts ignore this text because of one. */
+export function rollbackOfText({ rejected, rollback }: RevisionRecord, text: string): { rollback?: ConfigRollback } {
+  return rollback !== undefined && configTextId(text) === rejected ? { rollback } : {};
+}
+
+export function withoutRejection(record: RevisionRecord): RevisionRecord {
+  const { rejected: _rejected, rejectedEquals: _equals, rollback: _rollback, ...rest } = record;
+  return rest;
+}
+
+/** Lets the log decide about a rejected text without a `rollback`, because versions before 0.8.0 never forget one. */
+export function withRollbackFromLog(record: RevisionRecord): RevisionRecord {
+  const { running, rejected, rollback, log } = record;
+  const index = log.findLastIndex(({ id }) => id === rejected);
+  if (rollback !== undefined || index < 0) return record;
+  const [tried, next] = [log[index]!, log[index + 1]];
+  if (next === undefined) return withRejection(record, running);
+  if (next.number !== tried.number + 1 || next.cause === undefined) return record;
+  if (next.cause !== 'went-back') return withoutRejection(record);
+  return { ...record, rollback: { revision: tried.number, ...(next.why !== undefined && { why: next.why }) } };
 }
 
 /**

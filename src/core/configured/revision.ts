@@ -27,6 +27,12 @@ export interface RevisionOrigin {
   why?: string;
 }
 
+/** The number of a revision that was rolled back, and the reason if this node learned it. */
+export interface ConfigRollback {
+  revision: number;
+  why?: string;
+}
+
 /** Identifies the configuration that a node runs. It is stored in the state directory. */
 export interface RunningConfig {
   id: ConfigTextId;

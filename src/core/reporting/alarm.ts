@@ -1,4 +1,5 @@
 /** Defines the alarms as data. The catalog in `render/alarm` has the words and the traits of each code. */
+import type { ConfigRollback } from '../configured/revision.js';
 import type { Ms } from '../input.js';
 import type {
   Doubt,
@@ -235,7 +236,7 @@ interface DaemonAlarmFacts {
   'port-taken': { port: number; error: string | undefined; fix: string | undefined };
   group: { errors: string[] };
   'file-not-written': Failure;
-  'file-not-applied': { path: string; problem: 'unusable' | 'edited' };
+  'file-not-applied': { path: string; problem: 'unusable' | 'edited'; rollback?: ConfigRollback };
   companion: Failure & { services: readonly string[] };
   'probe-port': Failure;
   'file-unsafe': Failure;

@@ -10,6 +10,7 @@ import {
   configTextId,
   selectStartupConfig,
   withLocalClusterKeySetting,
+  withoutRejection,
   withRunningConfig,
   type RevisionRecord,
 } from '../../core/configured/revision-record.js';
@@ -159,6 +160,12 @@ export class ConfigFileCoordinator {
     try {
       await this.#enqueueWrite(async () => {
         await this.#writeAccepted();
+        const text = await this.#diskTextUnlessHung();
+        // The next daemon would otherwise ignore the chosen file because it was once rolled back.
+        if (text !== null && configTextId(text) === this.#record.rejected) {
+          this.#record = withoutRejection(this.#record);
+          await this.#revisionStore.writeRecord(this.#record);
+        }
         if (missing === undefined) return;
         const running = { id: this.#record.running.id, revision: missing, departs: 'edited' } as const;
         await this.#revisionStore.writeText(this.reading.text);
@@ -355,8 +362,9 @@ export class ConfigFileCoordinator {
     const { rejected } = this.#record;
     this.#record = withRunningConfig(this.#record, file, new Date().toISOString());
     // The cluster may have tried another node's text of the draft, which differs in its comments.
-    if (this.#wasDraftActive && this.#record.rejected !== rejected)
-      this.#record.rejected = this.#options.ready.draft!.id;
+    const tried = this.#record.rejected;
+    if (this.#wasDraftActive && tried !== undefined && tried !== rejected)
+      this.#record = { ...this.#record, rejected: this.#options.ready.draft!.id, rejectedEquals: tried };
     await this.#write();
   }
 

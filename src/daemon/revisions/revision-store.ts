@@ -6,7 +6,7 @@ import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';
 import type { ConfigTextId } from '../../core/configured/revision.js';
-import { configTextId, type RevisionRecord } from '../../core/configured/revision-record.js';
+import { configTextId, withRollbackFromLog, type RevisionRecord } from '../../core/configured/revision-record.js';
 import { readRegularFile, readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 const RECORD = 'record.json';
@@ -28,7 +28,7 @@ export class RevisionStore {
     try {
       const record = JSON.parse(readRegularFileSync(join(this.#folder, RECORD)).toString()) as RevisionRecord | null;
       return record?.version === 1 && typeof record.running?.id === 'string' && Array.isArray(record.log)
-        ? record
+        ? withRollbackFromLog(record)
         : null;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EACCES') throw error;

@@ -1,7 +1,7 @@
 /** Watches a configuration file that batond did not use at startup, for the alarm `file-not-applied` (rule F8). */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { configTextId, type RevisionRecord } from '../../core/configured/revision-record.js';
+import { configTextId, rollbackOfText, type RevisionRecord } from '../../core/configured/revision-record.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import type { PreflightResult } from '../startup/startup-config.js';
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
@@ -22,7 +22,7 @@ export interface UnappliedFileWatch {
 export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: AbortSignal): Promise<void> {
   const { path, ready, report } = watch;
   if (ready.unapplied === undefined) return;
-  report({ path, problem: ready.unapplied });
+  report({ path, problem: ready.unapplied, ...(ready.rollback && { rollback: ready.rollback }) });
   let { draft } = ready;
   let seen: { text: string | null; digest: string | null } | null = null;
   let problem = ready.unapplied;
@@ -45,7 +45,8 @@ export async function watchUnappliedFile(watch: UnappliedFileWatch, signal: Abor
     }
     const { record, digest } = watch.active();
     const isApplied = seen.digest !== null && (seen.digest === digest || configTextId(text!) === record.onDisk);
-    if (!isApplied || !wasApplied) report(isApplied ? null : { path, problem });
+    const rollback = problem === 'edited' && text !== null ? rollbackOfText(record, text) : {};
+    if (!isApplied || !wasApplied) report(isApplied ? null : { path, problem, ...rollback });
     wasApplied = isApplied;
     // A revision on probation may still be rolled back, which leaves the file unapplied again.
     if (isApplied && record.running.fallback === undefined) return;

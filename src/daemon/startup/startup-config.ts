@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { describeDraft, isChangedAlone, ownAddresses } from '../../config/draft.js';
-import { configTextId } from '../../core/configured/revision-record.js';
-import { restartProblems, type Draft } from '../../core/configured/revision.js';
+import { configTextId, rollbackOfText } from '../../core/configured/revision-record.js';
+import { restartProblems, type ConfigRollback, type Draft } from '../../core/configured/revision.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { StartupError } from '../../host/startup-error.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';
@@ -20,6 +20,8 @@ export interface PreflightResult extends CheckedStartup {
   isUntested: boolean;
   /** Why the file on disk is not used. It is absent if the file has no settings of its own. */
   unapplied?: 'unusable' | 'edited';
+  /** The rollback because of which the edited file is ignored. */
+  rollback?: ConfigRollback;
   /** The edited file, if it waits for the other nodes or has failed the checks of this host. */
   draft?: Draft;
 }
@@ -47,7 +49,11 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
   const lastRun = (await readAcceptedConfig(options.stateDir)) ?? stored;
   if ([stored, lastRun].some((known) => configTextId(known.text) === configTextId(file.text))) {
     const isEdited = cluster.digest !== file.cluster.digest && configTextId(text) !== file.record.onDisk;
-    return { ...file, isUntested, ...(isEdited && file.refused === null && { unapplied: 'edited' }) };
+    return {
+      ...file,
+      isUntested,
+      ...(isEdited && file.refused === null && { unapplied: 'edited', ...rollbackOfText(file.record, text) }),
+    };
   }
   const active = stored.isFileChosen ? null : await checkStored(options, stored, host, cluster.key);
   // A node that runs its own text of the same settings would fail the probation of the revision.

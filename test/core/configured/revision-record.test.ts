@@ -6,7 +6,10 @@ import {
   configTextId,
   selectStartupConfig,
   withLocalClusterKeySetting,
+  rollbackOfText,
+  withRollbackFromLog,
   withRunningConfig,
+  type RevisionRecord,
 } from '../../../src/core/configured/revision-record.js';
 import { encryptConfigText, decryptConfigText } from '../../../drivers/config-payload.js';
 
@@ -37,6 +40,46 @@ test.each([
     expect(selectStartupConfig(record, diskId)).toMatchObject(runs);
   },
 );
+
+const TRIED = configTextId('tried');
+const APPLIED = { by: 'alpha', cause: 'applied' } as const;
+const attempt = (record: RevisionRecord, number: number) =>
+  withRunningConfig(record, { id: TRIED, revision: revision(number, TRIED), fallback: 'old', origin: APPLIED });
+const settle = (record: RevisionRecord, number: number, id: string) =>
+  withRunningConfig(record, { id, revision: revision(number, id), origin: APPLIED });
+const fail = (record: RevisionRecord, number: number, why: string) =>
+  withRunningConfig(record, {
+    id: 'old',
+    revision: revision(number, 'old'),
+    origin: { by: 'alpha', cause: 'went-back', why },
+  });
+const failedOnce = fail(attempt(initialRevisionRecord('old'), 2), 3, 'web failed');
+const passedLater = settle(settle(attempt(failedOnce, 4), 4, TRIED), 5, 'other');
+
+test('a file that was rolled back is ignored only until it passes a probation', () => {
+  expect(selectStartupConfig(settle(failedOnce, 4, 'other'), TRIED).id).toBe('other');
+  expect(selectStartupConfig(passedLater, TRIED).id).toBe(TRIED);
+  const ownCopy = { ...failedOnce, rejected: 'copy', rejectedEquals: TRIED };
+  expect(selectStartupConfig(settle(attempt(ownCopy, 4), 4, TRIED), 'copy').id).toBe('copy');
+});
+
+test('the record names the latest rollback of a file, and none for another file', () => {
+  const failedTwice = fail(attempt(failedOnce, 4), 5, 'db failed');
+  expect(rollbackOfText(failedTwice, 'tried')).toEqual({ rollback: { revision: 4, why: 'db failed' } });
+  expect(rollbackOfText(failedTwice, 'edited')).toEqual({});
+  const alone = withRunningConfig(attempt(failedOnce, 4), {
+    id: 'old',
+    revision: revision(4, TRIED),
+    departs: 'went-back',
+  });
+  expect(alone.rollback?.why).toContain('coordinator');
+});
+
+test('the log completes a record of version 0.7.0', () => {
+  const { rollback: _, ...released } = failedOnce;
+  expect(withRollbackFromLog(released)).toEqual(failedOnce);
+  expect(withRollbackFromLog({ ...passedLater, rejected: TRIED })).toEqual(passedLater);
+});
 
 test('the revision log lists each revision once and keeps the last 20', () => {
   let record = initialRevisionRecord('1');

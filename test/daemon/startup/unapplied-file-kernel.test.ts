@@ -141,6 +141,14 @@ test.skipIf(reason)(
     // A second attempt would begin as soon as the nodes have checked the file.
     await sleep(8000);
     await settlesAt(4);
+    for (const node of NODES)
+      expect(JSON.stringify((await lab.status(node))?.alarms)).toMatch(/as revision 3 and rolled back \([^"]*web/);
+
+    expect(await lab.runCommand('alpha', ['apply', '--local'])).toMatchObject({ code: 0 });
+    await waitUntil(
+      'alpha runs its own file',
+      async () => (await readAcceptedConfig(lab.pathOf('alpha', 'state')))?.text.includes('/bin/false') === true,
+    );
   },
 );
 

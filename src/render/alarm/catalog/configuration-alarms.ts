@@ -101,17 +101,19 @@ export const CONFIGURATION_ALARMS = {
     title: 'Configuration file not in use',
     news: ['The configuration file of {node} is not in use', 'The configuration file of {node} is in use again'],
     meaning:
-      'When batond started, its configuration file was missing, was invalid, or had edits that were never applied. The node runs the active configuration from its state directory instead.',
+      'When batond started, its configuration file was missing, was invalid, or had edits that were never applied or were rolled back. The node runs the active configuration from its state directory instead.',
     effect: 'Clients are not affected. The settings in the file are not in force.',
     action:
       'Correct the file, and run `baton apply` if you want its edits. `baton file diff` shows the edits, and `baton file show` prints the active configuration.',
     page: 'docs/operating/changing-configuration.md',
-    text: ({ path, problem }) =>
-      advised(
-        `the configuration file ${path} ${problem === 'unusable' ? 'is missing or invalid' : 'has edits that were never applied'}, so this node runs the active configuration from its state directory`,
-        `${problem === 'unusable' ? 'To see the error, run: baton check --host' : 'To activate the edits, run: baton apply'}. To restore the file, run`,
-        `baton file show > ${shellWord(path)}`,
-      ),
+    text: (facts) => {
+      const [state, advice] = describeUnapplied(facts);
+      return advised(
+        `the configuration file ${facts.path} ${state}, so this node runs the active configuration from its state directory`,
+        `${advice}. To restore the file, run`,
+        `baton file show > ${shellWord(facts.path)}`,
+      );
+    },
   },
   'node-removed': {
     title: 'Node removed from the cluster',
@@ -128,6 +130,16 @@ export const CONFIGURATION_ALARMS = {
       ),
   },
 } satisfies AlarmEntries;
+
+function describeUnapplied({ problem, rollback }: AlarmFacts['file-not-applied']): [state: string, advice: string] {
+  if (problem === 'unusable') return ['is missing or invalid', 'To see the error, run: baton check --host'];
+  if (rollback === undefined) return ['has edits that were never applied', 'To activate the edits, run: baton apply'];
+  const reason = rollback.why === undefined ? '' : ` (${rollback.why})`;
+  return [
+    `was tried as revision ${rollback.revision} and rolled back${reason}`,
+    'Restarts ignore the file. To try it again, run: baton apply',
+  ];
+}
 
 function describeUnloadable({ revision, problems }: AlarmFacts['file-not-taken']): string {
   return `cannot load revision ${revision} of the configuration: ${problems?.join('; ') ?? 'no online node has a copy of that revision'}`;
