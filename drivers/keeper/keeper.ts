@@ -8,6 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/configured/secret.js';
+import { commandFor } from '../../src/core/placement/programs.js';
 import { hasMonitorPassed } from '../../src/core/takeover/program/result.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';
@@ -162,7 +163,7 @@ export class KeeperClient {
     if (monotonicMs() >= until) return this.#options.take({ kind: 'program-unsent', id: run.id });
     const start = action.command === null ? this.#findStartRecord(run) : undefined;
     const check = run.device && deviceReleaseCheckCommand(run.device, action.killsHolders === true);
-    const configured = check ?? action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
+    const configured = check ?? action.command ?? commandFor(start?.undo, run.does) ?? [];
     const command = configured.map((word, i) => (i === 0 ? programPathOnThisHost(word) : word));
     // Reuse the OCF variables saved from the start command, but replace the start timeout in them with this command's
     // timeout.

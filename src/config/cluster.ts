@@ -127,9 +127,16 @@ export interface PackageProgram {
   name: string;
   /**
    * The program's commands. For a service, `start` is the service process itself. `kill` ends the processes of a unit,
-   * and `force` ends the processes that use a file system.
+   * and `force` ends the processes that use a file system. `look` replaces `monitor` in confirming a stop.
    */
-  commands: { start: CommandLine; halt?: CommandLine; monitor?: CommandLine; kill?: CommandLine; force?: CommandLine };
+  commands: {
+    start: CommandLine;
+    halt?: CommandLine;
+    monitor?: CommandLine;
+    look?: CommandLine;
+    kill?: CommandLine;
+    force?: CommandLine;
+  };
   /**
    * The settings of an OCF resource agent. `depths` maps each check level to the interval at which the monitor runs at
    * that level.
@@ -154,7 +161,7 @@ export interface PackageProgram {
    * `ocf` program that does not state `every`, and is not part of the digest.
    */
   detectsCrash?: true;
-  /** The arguments of a `route` resource. They are not part of the digest, which covers them in the commands. */
+  /** The arguments of a `route` resource. They are not part of the digest, which covers `literalRoutingCommands`. */
   route?: string;
   /** Set for a `route` or `rule` resource. It is not part of the digest either. */
   isRouting?: true;

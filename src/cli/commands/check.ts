@@ -9,6 +9,7 @@ import { fenceSetupText } from '../output/fence-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { pluralize } from '../../render/text/words.js';
 import { findOwnNode } from '../../host/own-node.js';
+import { checkRouteSyntax } from '../../host/programs/route-syntax.js';
 
 export interface CheckCommandResult extends HostCheckResult {
   file: string;
@@ -88,6 +89,10 @@ export default class Check extends BatonCommand {
           await import('../../host/host-check.js')
         ).checkHostAndFiles(file, cluster, findOwnNode(cluster, flags.node, flags['state-dir']).name),
       );
+    for (const pkg of cluster.packages) {
+      const found = await checkRouteSyntax(pkg, 'any-host');
+      result.programs.push(...found.filter(({ text }) => !result.programs.some((known) => known.text === text)));
+    }
     if (flags.cluster) {
       const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());
       result.programs.push(...checkClusterPrerequisites(status));

@@ -1,19 +1,22 @@
 /** Replaces keepalived's routes with those of the packages. They would otherwise stay behind when a package moves. */
+import { IPV6_DEFAULT_METRIC } from '../../config/host-commands.js';
+import { parseRoute } from '../../config/values/route.js';
 import { PACKAGE_ROUTE_PROTOCOL } from '../../core/input.js';
 import { succeeds } from './system.js';
 
 const RTPROT_KEEPALIVED = 18;
-const IPV6_DEFAULT_METRIC = 1024;
 const METRIC = /(?:^| )metric +(\d+)/;
 
-const changeRoute = (verb: 'append' | 'delete', protocol: number, route: string): Promise<boolean> =>
-  succeeds('ip', 'route', verb, 'proto', String(protocol), ...route.trim().split(/ +/));
+function changeRoute(verb: 'append' | 'delete', protocol: number, route: string): Promise<boolean> {
+  const { family, words } = parseRoute(route);
+  return succeeds('ip', `-${family}`, 'route', verb, 'proto', String(protocol), ...words);
+}
 
 /** `route` holds the arguments of `ip route`. If a step fails, the package adds its route itself. */
 export async function adoptRoute(route: string): Promise<void> {
   const addOwn = (): Promise<boolean> => changeRoute('append', PACKAGE_ROUTE_PROTOCOL, route);
   const deleteKeepaliveds = (): Promise<boolean> => changeRoute('delete', RTPROT_KEEPALIVED, route);
-  if (!route.includes(':')) {
+  if (parseRoute(route).family === 4) {
     if (await addOwn()) await deleteKeepaliveds();
     return;
   }

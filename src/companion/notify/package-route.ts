@@ -2,7 +2,8 @@
 import { createSocket } from 'node:dgram';
 import { BlockList, isIP } from 'node:net';
 import type { Package } from '../../config/cluster.js';
-import { findRouteDestination, routeOfResource } from '../../config/host-commands.js';
+import { routeOfResource } from '../../config/host-commands.js';
+import { parseRoute } from '../../config/values/route.js';
 import type { DeliveryFailure } from './receiver.js';
 
 /** Only a default route leads to these addresses, which RFC 5737 and RFC 3849 reserve for documentation. */
@@ -26,12 +27,13 @@ function suppliesRoute({ resources }: Package, address: string): boolean {
   const type = family === 6 ? 'ipv6' : 'ipv4';
   const routes = new BlockList();
   for (const resource of resources) {
-    const route = routeOfResource(resource);
-    const anywhere = route?.includes(':') ? '::/0' : '0.0.0.0/0';
+    const text = routeOfResource(resource);
+    const route = text === undefined ? undefined : parseRoute(text);
+    const anywhere = route?.family === 6 ? '::/0' : '0.0.0.0/0';
     const destination =
       resource.kind === 'address'
         ? `${resource.address.address}/${resource.address.prefixLength}`
-        : findRouteDestination(route?.split(' ') ?? [])?.replace('default', anywhere);
+        : route?.destination.replace('default', anywhere);
     const [network = '', length = family === 6 ? 128 : 32] = destination?.split('/') ?? [];
     if (isIP(network) === family && Number(length) <= (family === 6 ? 128 : 32))
       routes.addSubnet(network, Number(length), type);

@@ -1,30 +1,15 @@
-/** Finds the `route` resources that no kernel can accept. Such a route fails its whole package on every node. */
+/**
+ * Finds the `route` resources that no kernel can accept. Such a route fails its whole package on every node. The syntax
+ * is left to `ip` (`host/programs/route-syntax.ts`).
+ */
 import { isLinkLocal } from '../../core/wire/ip.js';
 import type { Cluster } from '../cluster.js';
-import { findRouteDestination, routeOfResource } from '../host-commands.js';
-import { NEWER_RULE, type ConfigFinding } from '../problem.js';
+import { routeOfResource } from '../host-commands.js';
+import { formatKeyPath, NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';
 import { parseAddress, parsePrefix, subnetCidr } from '../values/address.js';
+import { parseRoute, TYPES_WITHOUT_NEXT_HOP } from '../values/route.js';
 
-/** The types of route that need no next hop. */
-const WITHOUT_NEXT_HOP = ['blackhole', 'unreachable', 'prohibit', 'throw', 'nhid'];
-
-export interface NextHop {
-  via: string | undefined;
-  dev: string | undefined;
-  isOnLink: boolean;
-}
-
-const valueOf = (words: readonly string[], key: string): string | undefined =>
-  words.includes(key) ? (words[words.indexOf(key) + 1] ?? '') : undefined;
-
-export function nextHopsOf(route: string): NextHop[] {
-  const [first, ...hops] = route.split(/ +nexthop +/);
-  return (hops.length > 0 ? hops : [first!]).map((hop) => {
-    const words = hop.split(/ +/).filter((word) => word !== 'inet' && word !== 'inet6');
-    const dev = valueOf(words, 'dev') ?? valueOf(words, 'oif');
-    return { via: valueOf(words, 'via'), dev, isOnLink: words.includes('onlink') };
-  });
-}
+const pathOfRoute = (pkg: string, index: number): ConfigKeyPath => ['packages', pkg, 'resources', index, 'route'];
 
 export function checkRouteResources({ packages }: Cluster): ConfigFinding[] {
   return packages.flatMap(({ name, resources }) =>
@@ -33,37 +18,36 @@ export function checkRouteResources({ packages }: Cluster): ConfigFinding[] {
       const why = route === undefined ? null : whyKernelRejects(route);
       if (why === null) return [];
       const text = `the kernel cannot add the route "${route}", because ${why}`;
-      return [{ path: ['packages', name, 'resources', i, 'route'], text, ...NEWER_RULE }];
+      return [{ path: pathOfRoute(name, i), text, ...NEWER_RULE }];
     }),
   );
 }
 
+/** Returns the key paths of the routes that their packages already have in the `active` configuration. */
+export function unchangedRoutePaths({ packages }: Cluster, active: Cluster): string[] {
+  return packages.flatMap(({ name, resources }) => {
+    const known = active.packages.find((pkg) => pkg.name === name)?.resources.map(routeOfResource) ?? [];
+    return resources
+      .map(routeOfResource)
+      .flatMap((route, i) => (route !== undefined && known.includes(route) ? formatKeyPath(pathOfRoute(name, i)) : []));
+  });
+}
+
 function whyKernelRejects(route: string): string | null {
-  const words = route.trim().split(/ +/);
+  const { family, words, destination, hops } = parseRoute(route);
   // An encapsulation has addresses and keywords of its own.
   if (words.includes('encap')) return null;
-  const hops = nextHopsOf(route);
-  const destination = findRouteDestination(words)!;
-  const [network = '', length = '0'] = destination.split('/');
-  // The program `ip` also accepts abbreviated networks, such as 10/8.
-  const isAbbreviated = destination === 'default' || /^\d+(?:\.\d+){0,2}$/.test(network);
-  const addresses = [isAbbreviated ? undefined : network, valueOf(words, 'src'), ...hops.map(({ via }) => via)];
-  const isIpv6 = route.includes(':');
-  for (const address of addresses.filter((it) => it !== undefined)) {
-    const family = parseAddress(address)?.family;
-    if (family === undefined && !address.startsWith('::ffff:')) return `"${address}" is not an IP address`;
-    if (family === 4 && isIpv6) return 'it mixes IPv4 and IPv6 addresses';
-  }
-  if (!(Number(length) <= (isIpv6 ? 128 : 32))) return `${length} is not a valid prefix length`;
-  const prefix = isIpv6 ? null : parsePrefix(destination, false);
-  if (prefix !== null && subnetCidr(prefix) !== destination)
+  const prefix = family === 4 ? parsePrefix(destination, false) : null;
+  if (prefix !== null && subnetCidr(prefix) !== `${prefix.address}/${prefix.prefixLength}`)
     return `its destination is not the start of a network; write ${subnetCidr(prefix)}`;
-  if (!/^(?:\d+|0x[\da-f]+)$/i.test(valueOf(words, 'metric') ?? '0')) return 'its metric is not a number';
+  // The program `ip` accepts abbreviated types.
+  const needsNextHop = !words.some(
+    (word) => word === 'nhid' || TYPES_WITHOUT_NEXT_HOP.some((type) => type.startsWith(word)),
+  );
   for (const { via, dev, isOnLink } of hops) {
     if (dev !== undefined) continue;
-    if (via === undefined && !words.some((word) => WITHOUT_NEXT_HOP.includes(word)))
-      return 'it has neither "via" nor "dev"';
-    if (via !== undefined && (isOnLink || (isIpv6 && isLinkLocal(via))))
+    if (via === undefined && needsNextHop) return 'it has neither "via" nor "dev"';
+    if (via !== undefined && (isOnLink || (parseAddress(via)?.family === 6 && isLinkLocal(via))))
       return `the gateway ${via} needs an interface; add it, as in "via ${via} dev eth0"`;
   }
   return null;

@@ -7,7 +7,8 @@ import { basename } from 'node:path';
 import type { z } from 'zod';
 import { redactParameterValue } from '../../core/configured/secret.js';
 import type { PackageProgram, PackageResource } from '../cluster.js';
-import { findRouteDestination, hostnameResourceCommands, routingResourceCommands } from '../host-commands.js';
+import { hostnameResourceCommands, literalRoutingCommands, routeResourceCommands } from '../host-commands.js';
+import { findRouteDestination } from '../values/route.js';
 import * as field from './value-schemas.js';
 import { unionSchemaByValueType, recordByName, mapping, integerInRange } from './value-schemas.js';
 
@@ -44,9 +45,11 @@ const ROUTE_RESTART_DEFAULTS = { every: 2000, restarts: 1000 };
 
 const depth = field.nonEmptyString.regex(/^[1-9]\d*$/, 'a check level such as 10 or 20');
 const ipArguments = (example: string, isWhole = (_words: string[]): boolean => true) =>
-  field.parsedString(`arguments for ip(8), such as ${example}`, (text) =>
-    /^[\w:][\w:./@ -]*$/.test(text) && isWhole(text.split(/ +/)) ? text : null,
-  );
+  field.parsedString(`arguments for ip(8), such as ${example}`, (written) => {
+    // `ip route` prints each next hop on a line of its own, or after a backslash with -oneline.
+    const text = written.replace(/[\\\n]\s*(?=nexthop )|\t/g, ' ').replace(/\n$/, '');
+    return /^[\w:][\w:./@ -]*$/.test(text) && isWhole(text.split(/ +/)) ? text : null;
+  });
 
 export const PROGRAM_KINDS = ['exec', 'ocf', 'systemd', 'script', 'service', 'hostname', 'route', 'rule'] as const;
 
@@ -157,7 +160,8 @@ export function withUndigestedFields(
   program: PackageProgram,
   { exec, ocf, systemd, route, rule }: ProgramOfFile,
 ): PackageProgram {
-  if (route !== undefined) return { ...program, route, isRouting: true };
+  if (route !== undefined)
+    return { ...program, commands: { ...program.commands, ...routeResourceCommands(route) }, route, isRouting: true };
   if (rule !== undefined) return { ...program, isRouting: true };
   const options = exec ?? ocf ?? systemd;
   if (options === undefined || program.commands.monitor === undefined) return program;
@@ -192,7 +196,7 @@ function commandsOf(written: ProgramOfFile): Pick<PackageProgram, 'kind' | 'comm
   if (script) return { kind: 'script', commands: { start: [script.path, 'start'], halt: [script.path, 'halt'] } };
   if (service) return { kind: 'service', commands: { start: service.command } };
   if (hostname) return { kind: 'exec', commands: hostnameResourceCommands(hostname) };
-  if (route) return { kind: 'exec', commands: routingResourceCommands('route', route) };
-  if (rule) return { kind: 'exec', commands: routingResourceCommands('rule', rule) };
+  if (route) return { kind: 'exec', commands: literalRoutingCommands('route', route) };
+  if (rule) return { kind: 'exec', commands: literalRoutingCommands('rule', rule) };
   throw new Error('a resource passed the schema without a kind');
 }

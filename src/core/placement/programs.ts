@@ -1,6 +1,6 @@
 /** Lists the configured programs of packages, and computes how long they may take. */
 import { memoizeByObject } from '../base/computed-once.js';
-import type { Cluster, Package, PackageProgram, PackageResource } from '../../config/cluster.js';
+import type { Cluster, Package, PackageProgram, PackageResource, CommandLine } from '../../config/cluster.js';
 import type { Ms, ProgramRun } from '../input.js';
 
 type ProgramAction = ProgramRun['does'];
@@ -67,3 +67,10 @@ export function maxMoveDelayFromProgramsMs(pkg: Package): Ms {
 export const totalMoveDelayFromProgramsMs = memoizeByObject(({ packages }: Cluster): Ms =>
   packages.reduce((sum, pkg) => sum + maxMoveDelayFromProgramsMs(pkg), 0),
 );
+
+export function commandFor(
+  commands: PackageProgram['commands'] | undefined,
+  does: ProgramRun['does'],
+): CommandLine | undefined {
+  return does === 'look' ? (commands?.look ?? commands?.monitor) : commands?.[does];
+}

@@ -1,22 +1,23 @@
-/** Checks that this host has the interfaces and the gateways that the packages' routes name. */
+/** Checks that this host understands the packages' routes, and has the interfaces and the gateways that they name. */
 import { toolOutput } from '../../../drivers/host-tool.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';
-import { nextHopsOf, type NextHop } from '../../config/rules/route-rules.js';
+import { parseRoute, type NextHop } from '../../config/values/route.js';
 import { parseAddress } from '../../config/values/address.js';
 import { isLinkLocal, samePrefix } from '../../core/wire/ip.js';
 import { listHostNics, type HostNic } from '../host.js';
 import type { ProgramFinding } from './program-finding.js';
+import { checkRouteSyntax } from './route-syntax.js';
 
 export async function checkPackageRoutes(cluster: Cluster, self: ClusterNode, pkg: Package): Promise<ProgramFinding[]> {
-  const found: ProgramFinding[] = [];
+  const found = await checkRouteSyntax(pkg, 'this-host');
   if (pkg.dependsOn.length > 0) return found;
   let mayReachMore = false;
   for (const resource of pkg.resources.filter(({ kind }) => kind !== 'address')) {
     const route = routeOfResource(resource);
     // An earlier program may create an interface, such as a tunnel, and an earlier route may lead to the gateway.
     if (route === undefined) break;
-    const [hops, nics] = [nextHopsOf(route), await listHostNics()];
+    const [hops, nics] = [parseRoute(route).hops, await listHostNics()];
     const report = (why: string, fix: string): void =>
       void found.push({
         severity: 'error',

@@ -1,5 +1,5 @@
 /** Translates `virtual_routes` and `virtual_rules` into the arguments of ip(8) that `route` and `rule` resources take. */
-import { findRouteDestination } from '../../../config/host-commands.js';
+import { findRouteDestination } from '../../../config/values/route.js';
 import { parseAddress, parsePrefix } from '../../../config/values/address.js';
 import { isLinkLocal } from '../../../core/wire/ip.js';
 import { subnetHolds } from '../survey.js';

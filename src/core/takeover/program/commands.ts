@@ -5,7 +5,7 @@ import type { ProgramRun } from '../../input.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
 import { placementReasons } from '../../membership/replication/reasons.js';
 import { ocfEnvironment } from '../../placement/ocf.js';
-import { programTimeoutMs, type ProgramTimeouts } from '../../placement/programs.js';
+import { programTimeoutMs, type ProgramTimeouts, commandFor } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
 import { clearTakeoverAlarm, logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
@@ -121,7 +121,7 @@ function requestRun(
   out.push({
     kind: 'run-program',
     run,
-    command: waiting ?? program?.commands[isReadOnly ? 'monitor' : does] ?? null,
+    command: waiting ?? commandFor(program?.commands, does) ?? null,
     environment: {
       ...environmentOf(context, programState, run),
       ...(program && ocfEnvironment(run.package, program, does, depth)),
