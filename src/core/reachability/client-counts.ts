@@ -45,8 +45,10 @@ export function updateWatch(context: ReachabilityContext): void {
     for (const port of Object.values(clients.ports))
       ranked[(isHere ? 0 : 2) + (isDecisive(probed, port) ? 0 : 1)]!.push(servicePortOf(port));
   }
-  const ignored = addresses.length === 0 ? [] : clusterAddresses(context);
-  const watch = { addresses, ports: ranked.flat(), ignored, ...(reportsProbed && { reportsProbed }) };
+  const ports = ranked.flat();
+  // A standby needs the list too, because the first probe of a package that starts can precede the driver's next update.
+  const ignored = addresses.length + ports.length === 0 ? [] : clusterAddresses(context);
+  const watch = { addresses, ports, ignored, ...(reportsProbed && { reportsProbed }) };
   if (isDeepEqual(watch, state.watch)) return;
   state.watch = watch;
   out.push({ kind: 'watch-clients', ...watch });

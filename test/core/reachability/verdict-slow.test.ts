@@ -558,7 +558,7 @@ test('idle ports need no judgment and no action, and an observer connects only o
   expect(pair.known('alpha').clients.report).toBe(report);
   expect(pair.actions.filter(({ kind }) => kind === 'watch-clients' || kind === 'run-check')).toMatchObject([
     { addresses: [VIP], ports: [{ port: 80 }], ignored: ['10.0.0.1', '10.0.0.2', VIP] },
-    { addresses: [], ports: [{ port: 80 }] },
+    { addresses: [], ports: [{ port: 80 }], ignored: ['10.0.0.1', '10.0.0.2', VIP] },
     { check: { kind: 'tcp', host: VIP, port: 80 } },
   ]);
 });
