@@ -13,7 +13,7 @@ import { helpText } from './output/help-text.js';
 import { repeatPathFlags } from './output/path-flags.js';
 import { buildStatusDocument } from './output/status-document.js';
 import { statusText } from './output/status-text.js';
-import { printLines } from './terminal.js';
+import { printLines, terminalSize } from './terminal.js';
 
 /** Tries to run the command without oclif. Returns false if nothing was printed and the regular command must be run. */
 export async function tryFastPath(args: readonly string[]): Promise<boolean> {
@@ -51,9 +51,7 @@ async function printStatus(args: readonly string[]): Promise<boolean> {
       lines =
         values.json === true
           ? toTerminalSafeJson(buildStatusDocument(daemon, Date.now()), 2).split('\n')
-          : statusText(daemon, colorizerFor(process.stdout), { width: process.stdout.columns }).map(
-              repeatPathFlags(args),
-            );
+          : statusText(daemon, colorizerFor(process.stdout), terminalSize()).map(repeatPathFlags(args));
     } finally {
       control.close();
     }

@@ -10,6 +10,11 @@ export function printLines(stream: 'stdout' | 'stderr', lines: readonly string[]
   console[stream === 'stdout' ? 'log' : 'error'](lines.map(sanitizeForTerminal).join('\n'));
 }
 
+/** Returns the columns and rows of standard output, if that is a terminal. */
+export function terminalSize(): { width?: number; height?: number } {
+  return { width: process.stdout.columns, height: process.stdout.rows };
+}
+
 /** Prints a question to standard output, and leaves the cursor after it. */
 export function printPrompt(text: string): void {
   process.stdout.write(sanitizeForTerminal(text));

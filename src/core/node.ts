@@ -13,6 +13,7 @@
  * The stages run in data-flow order. Each reads the state of the earlier stages, never their events, so a stage that
  * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
+import { heartbeatCables } from './configured/heartbeat-cables.js';
 import type { Action } from './action.js';
 import {
   assessAvailability,
@@ -382,6 +383,7 @@ export class Node {
     const changed = reconfig.status(this.#env, state.change, state.membership);
     const portsByPackage = reachability.portsByPackage(this.#env, state.reachability);
     const avoided = [...run.avoided, ...healthStatus.avoided, ...moved.avoided];
+    const cables = heartbeatCables(this.#env.cluster);
     const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
     return {
       cluster: this.#env.cluster.name,
@@ -395,6 +397,7 @@ export class Node {
         ...membership.peerVersionStatus(state.membership, peer.node),
       })),
       paths: healthStatus.paths,
+      ...(cables.length > 0 && { heartbeatCables: cables }),
       membership: membershipStatus.membership,
       gate: moved.gate,
       packages: run.packages.map((pkg) => {

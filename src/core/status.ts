@@ -1,4 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { HeartbeatCable } from './configured/heartbeat-cables.js';
 import type { Avoidance } from './base/avoidance.js';
 import type { DrainOutcome } from './io/relay.js';
 import type { ReadinessTest } from './wire/health-flags.js';
@@ -421,6 +422,8 @@ export interface NodeStatus {
   nets: NetStatus[];
   peers: PeerStatus[];
   paths: HeartbeatPathStatus[];
+  /** The private heartbeat networks that have only two ends. It is absent if there is none. */
+  heartbeatCables?: HeartbeatCable[];
   membership: MembershipStatus | null;
   gate: 'open' | 'closed' | 'off';
   packages: PackageStatus[];

@@ -134,18 +134,39 @@ test('the label of a package leaves out its routes', () => {
 });
 
 const ready = { ok: true, blockers: [], why: [] };
+const port = {
+  address: '10.77.0.100',
+  port: 80,
+  protocol: 'tcp',
+  origin: 'observed',
+  state: 'serving',
+  attempts: 3,
+  answered: 3,
+};
 const reachable = (code: 'clients' | 'probed') =>
   ({ state: 'reachable', code, probes: [], text: '', since: 0 }) as const;
 
 test.each([
   {
     why: 'clients are seen',
-    more: { packages: [{ ...web, ready, reachability: reachable('clients') }] },
+    more: { packages: [{ ...web, ready, reachability: reachable('clients'), ports: [port] }] },
     lines: [
       'HEALTHY   web (10.77.0.100) is being served by beta.',
       'Clients are being answered.',
       'alpha is ready to take over.',
     ],
+  },
+  {
+    why: 'an SSH session is not a client',
+    more: { packages: [{ ...web, reachability: reachable('clients'), ports: [{ ...port, port: 22 }] }] },
+    lines: [expect.stringMatching(/^HEALTHY/), 'No client has been seen recently.'],
+  },
+  {
+    why: 'only probes are answered',
+    more: {
+      packages: [{ ...web, reachability: reachable('probed'), ports: [{ ...port, state: 'idle', answered: 0 }] }],
+    },
+    lines: [expect.stringMatching(/^HEALTHY/), 'Clients have tried web recently, but baton has seen no answer.'],
   },
   {
     why: 'a probe is not a client',

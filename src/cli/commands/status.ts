@@ -9,7 +9,7 @@ import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { checkText } from '../output/problem-text.js';
 import { buildStatusDocument, type StatusDocument } from '../output/status-document.js';
 import { statusText } from '../output/status-text.js';
-import { redrawScreen } from '../terminal.js';
+import { redrawScreen, terminalSize } from '../terminal.js';
 
 export default class Status extends BatonCommand {
   static override summary = "Show alarms and the state of the nodes, the packages and this node's interfaces";
@@ -46,7 +46,7 @@ export default class Status extends BatonCommand {
       throw error instanceof NotRunning ? await withGateAdvice(error, flags.config, flags['state-dir']) : error;
     });
     const paint = colorizerFor(process.stdout);
-    const options = { width: process.stdout.columns, isVerbose: flags.verbose, omitsProblems: flags.check };
+    const options = { ...terminalSize(), isVerbose: flags.verbose, omitsProblems: flags.check };
     for (const line of statusText(daemon, paint, options)) this.log(line);
     if (flags.check) {
       const problems = diagnose(daemon.status);
@@ -65,7 +65,7 @@ export default class Status extends BatonCommand {
       let lines: string[];
       try {
         const daemon: DaemonStatus = await this.withDaemon(runDir, (control) => control.status());
-        lines = statusText(daemon, paint, { width: process.stdout.columns, isVerbose });
+        lines = statusText(daemon, paint, { ...terminalSize(), isVerbose });
       } catch (error) {
         if (!(error instanceof NoDaemon)) throw error;
         lines = error.message.split('\n').map(paint.bad);

@@ -44,10 +44,14 @@ function detailLines(problem: Problem, previous: Problem | undefined, paint: Col
 /** The column in which the text after a label such as `CRITICAL` or `HEALTHY` begins. */
 export const LABEL_WIDTH = 'CRITICAL  '.length;
 
+export function problemHeadline(problem: Problem, paint: Colorizer): string {
+  return `${problem.severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ')}  ${findingText(problem, paint)}`;
+}
+
 export function problemsText(problems: readonly Problem[], paint: Colorizer): string[] {
   const indent = ' '.repeat(LABEL_WIDTH);
   return problems.flatMap((problem, i) => [
-    `${problem.severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ')}  ${findingText(problem, paint)}`,
+    problemHeadline(problem, paint),
     ...detailLines(problem, problems[i - 1], paint, briefRelatedLines(problem)).map((line) => `${indent}${line}`),
     '',
   ]);

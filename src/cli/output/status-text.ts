@@ -3,12 +3,13 @@
  * node.
  */
 import type { DaemonStatus } from '../../client/document.js';
-import type { NicStatus } from '../../core/status.js';
+import type { NicStatus, NodeStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { clusterText } from '../../render/text/cluster-text.js';
 import { configStatusText } from './config-status-text.js';
-import { diagnose } from '../../render/diagnosis/diagnose.js';
-import { problemsText } from './problem-text.js';
+import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
+import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
+import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
 import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
 import { nicHealthText } from '../../render/text/links-text.js';
@@ -19,10 +20,12 @@ import { formatCount, formatTimeSpan } from '../../render/text/words.js';
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;
 
-function notes(nic: NicStatus, now: number, paint: Colorizer): string {
+function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer): string {
   const parts: string[] = [];
+  const absent = absentFarNode(status, { ...nic, node: status.node, nic: nic.name });
+  if (absent !== undefined) parts.push(`expected if ${absent}, at the other end, is off`);
   if (nic.locked) {
-    const until = nic.locked.until === undefined ? '' : `, ${formatTimeSpan(nic.locked.until - now)} left`;
+    const until = nic.locked.until === undefined ? '' : `, ${formatTimeSpan(nic.locked.until - status.now)} left`;
     parts.push(paint.warn(`locked by ${nic.locked.owner} (${nic.locked.reason}${until})`));
   }
   if (nic.ready) parts.push(nic.ready.ok ? 'ready' : paint.bad(`not ready: ${nic.ready.why.join(', ')}`));
@@ -71,7 +74,7 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): st
       formatCount(nic.rxPackets),
       formatCount(nic.txPackets),
       nic.carrying.length > 0 ? paint.bold(nic.carrying.join(' ')) : paint.dim('-'),
-      notes(nic, status.now, paint),
+      notes(nic, status, paint),
     ];
   });
   const lines = formatTable(columns, rows, paint.dim);
@@ -113,16 +116,32 @@ function daemonText({ version, uptimeMs, lateness }: DaemonStatus, paint: Colori
 interface StatusTextOptions {
   /** The number of columns of the terminal. */
   width?: number;
+  /** The number of its rows. If the text is longer, it repeats the verdict at its end. */
+  height?: number;
   isVerbose?: boolean;
   omitsProblems?: boolean;
 }
 
+function rowsOnScreen(lines: readonly string[], width: number): number {
+  return lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(visibleWidth(line) / width)), 0);
+}
+
+function problemsReminder(problems: readonly Problem[], paint: Colorizer): string[] {
+  if (problems.length === 0) return [];
+  const more = problems.length === 1 ? 'the details' : `all ${problems.length} problems`;
+  return [
+    problemHeadline(problems[0]!, paint),
+    `${' '.repeat(LABEL_WIDTH)}For ${more}, see above, or run: baton status --check`,
+  ];
+}
+
 export function statusText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions = {}): string[] {
-  const { width = Infinity, isVerbose = false, omitsProblems = false } = options;
+  const { width = Infinity, height, isVerbose = false, omitsProblems = false } = options;
   const { status } = daemon;
   const problems = diagnose(status);
+  const verdict = problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : [];
   const lines = [
-    ...(problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : []),
+    ...verdict,
     ...(omitsProblems ? [] : problemsText(problems, paint)),
     `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
     ...daemonText(daemon, paint, isVerbose),
@@ -137,5 +156,11 @@ export function statusText(daemon: DaemonStatus, paint: Colorizer, options: Stat
       '',
       paint.warn(`Poll frames ignored since batond started: ${ignored.join(', ')}. For advice, run: baton doctor`),
     );
+  const reminder = [
+    ...verdict.filter((line) => line !== ''),
+    ...(omitsProblems ? [] : problemsReminder(problems, paint)),
+  ];
+  // The shell's prompt takes one row. A terminal of unknown size reports 0 rows.
+  if (height && rowsOnScreen(lines, width) >= height && reminder.length > 0) lines.push('', ...reminder);
   return lines;
 }

@@ -1,5 +1,6 @@
 /** Formats the top of `baton status` when it has found no problem. */
-import type { NodeStatus } from '../../core/status.js';
+import { isHostPort } from '../../core/reporting/host-ports.js';
+import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { servicesSummary, serviceStates } from '../../render/alarm/service-state.js';
 import type { Colorizer } from '../../render/text/colors.js';
@@ -20,13 +21,22 @@ export function verdictText(status: NodeStatus, paint: Colorizer): string[] {
   ];
 }
 
+/** An administrator's SSH session to the virtual IP is no client of the service. */
+function hasAnsweredClients({ ports = [] }: PackageStatus): boolean {
+  return ports.some((port) => port.state === 'serving' && !isHostPort(port));
+}
+
 function clientsText({ packages }: NodeStatus): string {
   const served = packages.filter(({ state, addresses }) => state === 'running' && addresses.length > 0);
-  const answered = served.filter(({ reachability }) => reachability?.code === 'clients');
-  const probed = served.filter(({ reachability }) => reachability?.state === 'reachable');
+  const answered = served.filter(hasAnsweredClients);
+  const probed = served.filter(
+    ({ reachability }) => reachability?.state === 'reachable' && reachability.code !== 'clients',
+  );
   if (served.length === 0) return '';
   if (answered.length === served.length) return 'Clients are being answered.';
   const unseen = served.filter((pkg) => !answered.includes(pkg));
+  const unanswered = unseen.filter(({ ports = [] }) => ports.some((port) => port.attempts > 0 && !isHostPort(port)));
+  if (unanswered.length > 0) return `Clients have tried ${namesOf(unanswered)} recently, but baton has seen no answer.`;
   const whose = answered.length > 0 ? `Clients are being answered, but none of ${namesOf(unseen)}` : 'No client';
   const isProbed = unseen.every((pkg) => probed.includes(pkg));
   return `${whose} has been seen recently.${isProbed ? " baton's own probes are answered." : ''}`;

@@ -17,6 +17,7 @@ import {
   servicesSummary,
   type ServiceState,
 } from '../../render/alarm/service-state.js';
+import { farEndOf } from '../../render/diagnosis/cable-ends.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { traitsOf, type Fact } from '../../render/diagnosis/fact.js';
 import type { Advice } from '../../render/diagnosis/finding.js';
@@ -59,6 +60,8 @@ type Naming = Pick<Condition, 'event' | 'key' | 'eventKey'> & Partial<Condition>
 export const FAILOVER_TAKES_MS = 15_000;
 /** Work on a node that is out of service, or has stopped in order, stops its services and interfaces. */
 const WORK_TAKES_MS = 3_600_000;
+
+export const nicKey = (node: string, nic: string): string => `nic ${nic} on ${node}`;
 
 export function currentConditions(status: NodeStatus): Condition[] {
   // Nothing that happens to a removed node concerns the cluster, and nobody would report its end.
@@ -129,8 +132,12 @@ function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlar
     case 'nic-down': {
       // Without packages, only the node itself knows whether the interface cuts off its own addresses.
       const isShared = status.membership !== null;
-      const keys = { key: `nic ${nic} on ${node}`, eventKey: isOwn ? `nic ${nic}` : undefined };
-      return isOwn || isShared ? { ...keys, event: 'nic-down', isShared, isOwn, ...causedOutage('network') } : null;
+      const keys = { key: nicKey(node!, nic!), eventKey: isOwn ? `nic ${nic}` : undefined };
+      const far = farEndOf(status, { node: node!, nic: nic! });
+      const grace = isDownForWork(status, far?.node) && isNodeOnline(status, far!.node) && { delayMs: WORK_TAKES_MS };
+      return isOwn || isShared
+        ? { ...keys, ...grace, event: 'nic-down', isShared, isOwn, ...causedOutage('network') }
+        : null;
     }
     case 'check-failed': {
       const keys = { key: `check ${name} on ${node}`, eventKey: isOwn ? `check ${name}` : undefined };

@@ -10,7 +10,7 @@ import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/
 import { hasNodeAlarm, isOutageOver, networksDown, type OutageProof } from '../../render/alarm/service-state.js';
 import { traitsOf } from '../../render/diagnosis/fact.js';
 import { knownNics } from '../../render/diagnosis/interface-findings.js';
-import type { Condition } from './conditions.js';
+import { nicKey, type Condition } from './conditions.js';
 
 /** A condition, with its history. Its times are on the daemon's clock. */
 export interface Problem extends Condition {
@@ -185,6 +185,12 @@ export class ProblemTracker {
     if (event === 'check-failed' && pkg?.checks?.[node]?.passes === null) return false;
     // The status says nothing about the standby of a package that is down.
     if (event === 'adoptive-not-ready' && !this.#isServed(name)) return false;
+    // An interface is no longer listed as a problem while the node at the other end of its cable is absent.
+    if (
+      event === 'nic-down' &&
+      knownNics(status, []).some((it) => it.health === 'down' && nicKey(it.node, it.nic) === problem.key)
+    )
+      return false;
     const isUnobserved = status.peers.some((it) => it.node === node) && !isNodeOnline(status, node);
     return this.#canJudge(problem) && !isUnobserved;
   }

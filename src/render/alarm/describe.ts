@@ -44,7 +44,7 @@ export function describeAlarm(
   );
   // In a cluster without packages, clients use the node's own addresses, so an alarm about a network that is down
   // affects them directly.
-  const cutOff = all.length === 0 && entry.explains?.includes('network') ? networksDown(status) : [];
+  const cutOff = all.length === 0 && entry.explains?.includes('network') ? clientNetworksDown(status) : [];
   const services = own.length > 0 ? own : harmed.length > 0 ? harmed : [...all];
   const { danger, action = entry.action } = (all.length === 0 ? entry.withoutPackages : undefined) ?? entry;
   const sentences = [
@@ -138,7 +138,11 @@ function withRealNames(action: string, about: AlarmSubject, status: NodeStatus):
     .replace(/\b(?:PACKAGE|NODE|NIC)\b/g, (placeholder) => names[placeholder] ?? placeholder);
 }
 
+function clientNetworksDown(status: NodeStatus): string[] {
+  return networksDown(status).filter((name) => !status.heartbeatCables?.some(({ net }) => net === name));
+}
+
 export function effectWithoutPackages(status: NodeStatus): string {
-  const down = networksDown(status);
+  const down = clientNetworksDown(status);
   return down.length === 0 ? '' : `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
 }

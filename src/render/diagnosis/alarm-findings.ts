@@ -5,6 +5,7 @@ import { networksDown } from '../alarm/service-state.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
 import type { NodeStatus } from '../../core/status.js';
 import { locationText } from '../text/fault-text.js';
+import { absentFarNode } from './cable-ends.js';
 import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
 import { adviseOnSilence, lossFaultOf, topicOfDelay } from './path-findings.js';
@@ -19,6 +20,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
   for (const status of reports)
     for (const alarm of describeAlarms(status)) {
       const { code, subject, severity, title, problem, statement, effect, action, since } = alarm;
+      if (isExplainedByAbsentPeer(status, alarm)) continue;
       const isShared = isClusterWideAlarm(code);
       if (isShared && found.some((it) => it.kind === code && (it.about.package ?? it.about.node) === subject)) continue;
       const isLost = code === 'node-lost';
@@ -45,6 +47,12 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
   return found;
 }
 
+/** A heartbeat cable has no standby interface, and needs none while the node at its other end is off. */
+function isExplainedByAbsentPeer(status: NodeStatus, { code, about }: AlarmDescription): boolean {
+  const own = code === 'standby-unfit' ? status.nics.find(({ net }) => net === about.net) : undefined;
+  return own !== undefined && absentFarNode(status, { ...own, node: status.node, nic: own.name }) !== undefined;
+}
+
 /** Returns the advice for an alarm if the locator knows more than the alarm says. */
 function locatedAdvice(status: NodeStatus, { code, subject, action }: AlarmDescription): string | undefined {
   if (code === 'node-lost') return adviseOnSilence(status, subject);
@@ -65,7 +73,7 @@ export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
 }
 
 export function causesOfPathFailure(status: NodeStatus, peer: string, net: string): Topic[] {
-  if (networksDown(status).includes(net)) return [`nics ${status.node}`];
+  if (networksDown(status).includes(net)) return [`cable ${net}`, `nics ${status.node}`, `node ${peer}`];
   // Heartbeats do not say to which network a peer's interface belongs, but nodes normally use the same names.
   const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nicHealth ?? {});
   const isElsewhere = (nic: string): boolean => status.nics.some((own) => own.name === nic && own.net !== net);
@@ -84,7 +92,7 @@ function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: A
       return status.nics.some(
         ({ name, net, health }) => health === 'down' && (about.nic === undefined ? net : name) === subject,
       )
-        ? ownNics
+        ? [`cable ${about.net ?? status.nics.find(({ name }) => name === about.nic)?.net}`, ...ownNics]
         : [];
     case 'no-way-out':
     case 'arbiter-unreachable':

@@ -4,10 +4,11 @@ import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
-import type { NicCondition, NodeStatus } from '../../core/status.js';
+import type { HeartbeatPathStatus, NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
 import { faultObservation, formatAttachment, placesToCheck } from '../text/fault-text.js';
 import { joinWithAnd } from '../text/words.js';
+import { absentFarNode } from './cable-ends.js';
 import { createFact, type Fact, type ProblemKind } from './fact.js';
 import type { Advice, Finding } from './finding.js';
 import { lossFaultOf } from './path-findings.js';
@@ -88,10 +89,18 @@ function unlockFix(nics: readonly KnownNic[]): Fix | undefined {
 
 export function interfaceFindings(status: NodeStatus, reports: readonly NodeStatus[]): Finding[] {
   const nics = knownNics(status, reports);
+  const cables = (status.heartbeatCables ?? [])
+    .map(({ net, ends }) => ({
+      net,
+      ends: ends.flatMap(({ node, nic }) => nics.filter((it) => it.node === node && it.nic === nic)),
+    }))
+    .filter(({ ends }) => ends.length === 2 && ends.every(isDown));
+  const isExplained = (it: KnownNic): boolean =>
+    absentFarNode(status, it) !== undefined || cables.some(({ ends }) => ends.includes(it));
   const failures = onlineNodeNames(status).flatMap((node) => {
-    const own = nics.filter((it) => it.node === node);
+    const own = nics.filter((it) => it.node === node && !isExplained(it));
     const report = reports.find((it) => it.node === node);
-    return own.some(isDown) ? failureFinding(status.node, own, report) : [];
+    return own.some(isDown) ? failureFinding(status, own, report) : [];
   });
   // A node whose own status is known raises an alarm that says more.
   const lossy = nics.filter(
@@ -100,6 +109,7 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const impaired = nics.filter(({ health, reason }) => health === 'up' && (reason === 'split' || reason === 'one-way'));
   return [
     ...failures,
+    ...cables.map(({ net, ends }) => cableFinding(status, net, ends)),
     ...lossy.map((it) => lossFinding(status, it)),
     ...impaired.map((it) => impairmentFinding(status, it)),
     ...reports.flatMap(redundancyFindings),
@@ -135,21 +145,67 @@ function lossFinding(status: NodeStatus, { node, nic }: KnownNic): Finding {
   };
 }
 
-function failureFinding(self: string, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
+/** Returns a sentence with a leading space if the failure of these interfaces has rerouted heartbeats, and otherwise ''. */
+function reroutingText(status: NodeStatus, down: readonly KnownNic[]): string {
+  const isEndOf = ({ peer, net }: HeartbeatPathStatus, { node, nic }: KnownNic): boolean => {
+    if (node !== status.node && node !== peer) return false;
+    const ends = status.heartbeatCables?.find((it) => it.net === net)?.ends;
+    // Heartbeats do not say to which network a peer's interface belongs, but nodes normally use the same names.
+    return (
+      ends?.some((it) => it.node === node && it.nic === nic) ??
+      status.nics.some((it) => it.net === net && it.name === nic)
+    );
+  };
+  const broken = status.paths.filter((path) => path.kind === 'private' && down.some((it) => isEndOf(path, it)));
+  const detour = status.paths.find(
+    ({ peer, state, rerouted }) => rerouted && state === 'up' && broken.some((it) => it.peer === peer),
+  );
+  return detour ? ` Heartbeats were rerouted over network ${detour.net}.` : '';
+}
+
+/** Both ends keep their own keys, but have the same words, so that a message states the problem once. */
+function cableFinding(status: NodeStatus, net: string, ends: readonly KnownNic[]): Finding {
+  const title = `Heartbeat link ${net} is down`;
+  const rerouting = reroutingText(status, ends);
+  const text = `${title}.${rerouting} ${downNicsSentence(ends)}`;
+  const alike = ends.map(({ node, nic }): Fact => ({
+    ...createFact(status.node, 'nic-down', { node, nic, net }, text),
+    since: status.nics.find((it) => it.net === net)?.since,
+    subject: rerouting === '' ? title : `Heartbeats rerouted: link ${net} is down`,
+    recovery: `Heartbeat link ${net} is up again`,
+  }));
+  const faulty = ends.filter(({ reason }) => reason === 'admin' || reason === 'missing');
+  const action = `Check the cable between ${joinWithAnd(ends.map((it) => `${nicWithPort(it)} on ${it.node}`))}, and any switch between them.`;
+  return {
+    ...alike[0]!,
+    alike,
+    title,
+    ...(faulty.length > 0 ? adviseOnNics(faulty) : { action }),
+    topic: `cable ${net}`,
+  };
+}
+
+function downNicsSentence(nics: readonly KnownNic[]): string {
+  return `${describeDownNics(nics).join('; ').replace(/^i/, 'I')}.`;
+}
+
+function failureFinding(status: NodeStatus, nics: readonly KnownNic[], report: NodeStatus | undefined): Finding {
   const down = nics.filter(isDown);
   const { node } = down[0]!;
-  const lost = report === undefined ? [] : networksDown(report);
+  const isListed = (net: string): boolean =>
+    down.some(({ nic }) => report?.nets.some((it) => it.name === net && it.carrier === nic));
+  const lost = report === undefined ? [] : networksDown(report).filter(isListed);
   const netOf = ({ nic }: KnownNic): string => report?.nics.find(({ name }) => name === nic)?.net ?? '';
   const absorbed = (report?.nets ?? [])
     .filter(({ name, carrier }) => carrier !== undefined && !lost.includes(name) && down.map(netOf).includes(name))
     .map(({ name, carrier }) => ` Network ${name} is using ${carrier}.`);
   // In a cluster without packages, clients use the node's own addresses.
   const isOutage = report?.packages.length === 0 && lost.length > 0;
-  const sentence = (some: KnownNic[]): string => `${describeDownNics(some).join('; ').replace(/^i/, 'I')}.`;
+  const sentence = (some: KnownNic[]): string => `${downNicsSentence(some)}${reroutingText(status, some)}`;
   const alike = down.map((it): Fact => {
     const own = report?.nics.find(({ name }) => name === it.nic);
     return {
-      ...createFact(report?.node ?? self, 'nic-down', { node, nic: it.nic, net: own?.net }, sentence([it])),
+      ...createFact(report?.node ?? status.node, 'nic-down', { node, nic: it.nic, net: own?.net }, sentence([it])),
       since: own?.since,
       severity: isOutage && lost.includes(netOf(it)) ? 'critical' : 'warning',
     };

@@ -1,6 +1,7 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
 import type { Cluster } from '../../config/cluster.js';
 import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
+import { heartbeatCables } from '../../core/configured/heartbeat-cables.js';
 import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
 import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
@@ -320,6 +321,8 @@ function heartbeatFindings(
       repair,
       showing,
     );
+  // If the loss of a direct cable harms a service, `servicesLost` reports that.
+  if (privates.length === 1 && heartbeatCables(cluster).length === 1) return [];
   const alone = 'heartbeats depend entirely on the public network.';
   if (privates.length === 1)
     return finding(

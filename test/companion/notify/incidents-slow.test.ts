@@ -243,3 +243,30 @@ test('a node reports the return of its peer, even if that peer reports the next 
   ]);
   expect(person.flatMap(({ ends }) => ends ?? []).sort()).toEqual(raised.map(({ id }) => id).sort());
 });
+
+const CABLED: Shape = { ...PAIR, hasPrivateNet: true };
+const noCarrier = (from: number, to: number): Step[] => ['alpha', 'beta'].map((node) => [`cut ${node}.eth2`, from, to]);
+
+test('a cut heartbeat cable is one problem, whose subject says that heartbeats were rerouted', async () => {
+  const { person } = await messagesFor(CABLED, noCarrier(10, 30));
+  expect(person.map(({ subject }) => subject)).toEqual([
+    'Heartbeats rerouted: link back is down',
+    expect.stringMatching(/^Heartbeats are no longer rerouted/),
+  ]);
+  expect(person[0]!.text.match(/Heartbeat link/g)).toHaveLength(1);
+});
+
+test('no receiver hears of the heartbeat cable of a server that is off', async () => {
+  const { person, program } = await messagesFor(CABLED, [
+    ['power-off beta', 10, 40],
+    ['cut alpha.eth2', 10, 40],
+  ]);
+  expect(person[0]!.subject).toMatch(/^beta is offline/);
+  expect([...person, ...program].map(({ text }) => text).join('\n')).not.toMatch(/eth2|Heartbeat/);
+});
+
+test('a cut heartbeat cable does not count as repaired while the other server is off', async () => {
+  const { program } = await messagesFor(CABLED, [...noCarrier(10, 60), ['power-off beta', 20, 40]]);
+  const ofAlpha = program.filter(({ event, node }) => event === 'nic-down' && node === 'alpha');
+  expect(ofAlpha.map(({ state }) => state)).toEqual(['raised', 'over']);
+});

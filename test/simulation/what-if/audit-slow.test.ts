@@ -226,3 +226,11 @@ describe('audit warnings', () => {
     expect(cautions(change)).toMatch(text);
   });
 });
+
+it('a direct heartbeat cable is no single point of failure if its loss only reroutes heartbeats', async () => {
+  const situation = sampleSituation();
+  const part = listComponents(situation).find(({ name }) => name === 'alpha.hb0')!;
+  const cut = await runAuditCase(situation, { parts: [part], faults: part.ways[0]! });
+  expect(cut.rerouted).not.toEqual([]);
+  expect(findSinglePointsOfFailure(situation, [cut])).toEqual([]);
+});
