@@ -8,7 +8,7 @@ import { checkRouteSyntax } from '../../src/host/programs/route-syntax.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { checkRouteResources } from '../../src/config/rules/route-rules.js';
 import { checkPackageRoutes } from '../../src/host/programs/route-readiness.js';
-import { createTempDirectory } from '../kit/directory.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const textWith = (route: string, before = '') => `
 cluster: shop
@@ -71,7 +71,8 @@ test('a route is accepted if ip cannot be asked', async () => {
 });
 
 test('an impossible route blocks apply only if it is new', async () => {
-  const folder = createTempDirectory();
+  const folder = createTempDirectory('routes');
+  onTestFinished(() => removeDirectory(folder));
   const path = join(folder, 'cluster.yaml');
   await writeAcceptedConfig(folder, { text: textWith('default via fe80::1'), key: '/etc/baton/cluster.key' });
   writeFileSync(path, textWith('default via fe80::1', '{ route: 10.88.0.0/16 dev lo },'));
