@@ -44,12 +44,7 @@ import {
   scheduleHeartbeats,
 } from './heartbeats/heartbeat-schedule.js';
 import { updateHeartbeatPathInterfaces } from './heartbeats/path.js';
-import {
-  countMissingPolls,
-  recordPollFrame,
-  storePeerConnectivityRows,
-  lastTimeNodeReceivedFromNic,
-} from './poller/connectivity.js';
+import { countMissingPolls, recordPollFrame, storePeerConnectivityRows } from './poller/connectivity.js';
 import { evaluateLinkChange } from './interfaces/nic-evaluation.js';
 import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './sessions/keys.js';
 import { qualityOf } from './quality/access.js';
@@ -74,12 +69,12 @@ import {
   type HealthContext,
   type HealthContextWithoutActions,
 } from './state.js';
-import type { NetState, NicState, NicHealthVerdict } from './interfaces/nic-state.js';
+import type { NicState, NicHealthVerdict } from './interfaces/nic-state.js';
 import { discardSilenceSince, measureTargetReply } from './targets/target-loss.js';
 import { capPingTargetMissCounts } from './targets/contact.js';
 import { followUpTargetReply } from './targets/probes.js';
 import { recordTargetReply, readTargetReply } from './targets/target.js';
-import { fullPollIntervalMs, pollGraceMs } from './poller/window.js';
+import { fullPollIntervalMs } from './poller/window.js';
 import { batchIntervalMs } from '../base/batching.js';
 
 export type { NicHealthVerdict } from './interfaces/nic-state.js';
@@ -383,7 +378,7 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
   const isOwn = poll.node === env.self.name;
   if (!isOwn && poll.kind !== 'answer') {
     recordMulticast(context, net, key);
-    handleRows(context, net, key, poll);
+    storePeerConnectivityRows(context, net, poll);
   }
   if (!isOwn && poll.asks) {
     net.askedUntil = now + 2 * pollMs;
@@ -396,27 +391,6 @@ function handlePoll(context: HealthContext, nic: NicState, key: string, poll: Po
     sendPollFrame(context, net, nic, 'answer');
   if (env.self.nets.length <= EXACT_NETS_MAX) recomputeNextPollDeadline(state);
   else updatePollDeadlineForNet(state, net);
-}
-
-function handleRows(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
-  const { state } = context;
-  for (const name of net.nics)
-    if (state.nics[name]!.verdict.reason === 'mute') return handleRowsWithMuteNic(context, net, by, poll);
-  storePeerConnectivityRows(context, net, poll);
-}
-
-/**
- * Stores a peer's report of which NICs it receives, while a local NIC is unable to transmit. Such a NIC cannot detect
- * its own recovery, so it depends on a peer reporting that it receives the NIC again.
- */
-function handleRowsWithMuteNic(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
-  const { env, state } = context;
-  const mute = net.nics.map((name) => state.nics[name]!).filter(({ verdict }) => verdict.reason === 'mute');
-  const before = mute.map(({ key }) => lastTimeNodeReceivedFromNic(net, poll.node, key));
-  storePeerConnectivityRows(context, net, poll);
-  const longAgo = 2 * (env.cluster.timing.pollMs + pollGraceMs(env));
-  const again = mute.find(({ key }, i) => lastTimeNodeReceivedFromNic(net, poll.node, key) - before[i]! > longAgo);
-  if (again) startFullPollingOnSuspicion(context, net, 'heard-again', { nic: by, heard: again.key });
 }
 
 /**

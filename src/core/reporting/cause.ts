@@ -34,6 +34,7 @@ type HealthCause =
   | 'ready'
   | 'said-so'
   | 'target-answers'
+  | 'target-answers-elsewhere'
   | 'target-missed'
   | 'unfit'
   | 'up-delay-over';

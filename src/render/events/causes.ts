@@ -62,6 +62,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   asked: 'a test was requested',
   'target-missed': 'a ping target did not answer',
   'target-answers': 'a ping target started to answer',
+  'target-answers-elsewhere': 'a ping target answers only through another interface',
   'no-line': 'the serial line is not available',
   'no-nic': 'this node has no working interface on that network',
   'not-heard-there': "the other node does not receive this node's heartbeats",

@@ -16,9 +16,7 @@ test('a start in place does not repeat the last failover, and the next failover 
   expect(await whoHearsOfFailover(['power-off alpha'])).toEqual(['person', 'program']);
   await mailbox.after(['heal power-off alpha', 'wait 15', 'quiet']);
 
-  expect(await whoHearsOfFailover(['beta: package halt web', 'wait 2', 'beta: package start web'])).toEqual(
-    [],
-  );
+  expect(await whoHearsOfFailover(['beta: package halt web', 'wait 2', 'beta: package start web'])).toEqual([]);
   expect(delivered.program).toContainEqual(expect.objectContaining({ event: 'package-started', node: 'beta' }));
   expect(delivered.pager.filter(({ text }) => text.includes('offline'))).toEqual([]);
 

@@ -10,6 +10,7 @@ import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
 import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
 import { caveatForLoss } from '../quality/caveat.js';
+import { hasSignOfRepair } from './new-evidence.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
@@ -81,10 +82,19 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       evidence.target === 'undecided' && (isAwaitingFirstTargetReply(nic, now) || isAwaitingTargetRequests(nic, now));
     const reachability = summarizeReachability(evidence);
     const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
+    // Silence alone never clears a verdict: the witnesses of a failure may have failed too.
+    if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic))
+      continue;
     isUnsettled =
       applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
   }
   return isUnsettled;
+}
+
+/** Returns whether the finding shows neither a fault of the NIC, nor that it works in both directions. */
+function isInconclusive(finding: NicFinding, { hears, heardBy }: NicReachability): boolean {
+  if (finding === 'one-way') return hears.length === 0 || heardBy.length === 0;
+  return finding === 'isolated' || finding === 'unproven';
 }
 
 /** A NIC receives a frame from one of its siblings with every poll, so this many polls without one are no random loss. */

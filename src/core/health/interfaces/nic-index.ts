@@ -32,3 +32,8 @@ export function isPeerNetUp(state: HealthState, node: string, net: string): bool
   }
   return unknown ? null : false;
 }
+
+/** Returns whether a peer that is alive has a NIC on the network that is not down. */
+export function hasPeerWithNetUp(state: HealthState, net: string): boolean {
+  return Object.values(state.peers).some(({ node, health }) => health === 'alive' && isPeerNetUp(state, node, net));
+}

@@ -46,6 +46,9 @@ export interface KnownHosts {
   askAt: Ms;
 }
 
+/** The kinds of evidence that reopen a verdict. */
+export type NewEvidence = 'target-answers' | 'target-answers-elsewhere' | 'heard-again';
+
 export interface NicState {
   nic: string;
   key: NicKey;
@@ -105,6 +108,8 @@ export interface NicState {
   /** The times at which the NIC went down within `flapWindow`. */
   downs: Ms[];
   verdict: NicHealthVerdict;
+  /** Set while evidence contradicts the verdict (`new-evidence.ts`). During the hold, it does not reopen the verdict again. */
+  reopened?: { by: NewEvidence; hold: Hold };
   readiness: StandbyFault[];
   /** The time at which the carrier last came up. */
   linkAt?: Ms;

@@ -8,7 +8,7 @@ import { isLinkLocal } from '../../wire/ip.js';
 import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import { packNicHealth } from '../../wire/nic-report.js';
-import { isPeerNetUp } from './nic-index.js';
+import { hasPeerWithNetUp, isPeerNetUp } from './nic-index.js';
 import { updatePollDeadlineForNet } from '../poller/poll-schedule.js';
 import { startFullPollingOnSuspicion } from '../poller/poller.js';
 import { pollGraceMs } from '../poller/window.js';
@@ -105,10 +105,7 @@ function isRefuted(context: HealthContextWithoutActions, nic: NicState): boolean
   const { heardAt } = nic.missedHost!;
   if (!isAlone(context, nic) || Math.max(nic.hostHeardAt ?? NEVER, nic.heardAnyAt) > heardAt) return true;
   if (nic.verdict.health !== 'down') return nic.movedAt > heardAt || !mayBeBlamed(context, nic);
-  const isReplaced = Object.values(state.peers).some(
-    ({ node, health }) => health === 'alive' && isPeerNetUp(state, node, nic.net),
-  );
-  return nic.movedAt > heardAt && !isReplaced;
+  return nic.movedAt > heardAt && !hasPeerWithNetUp(state, nic.net);
 }
 
 /**

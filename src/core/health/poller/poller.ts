@@ -1,7 +1,7 @@
 /**
  * Implements light and full polling of one bridged network.
  *
- *            missed frame · new sender · a peer asks · operator
+ *            missed frame · new evidence · a peer asks · operator
  *   light ──────────────────────────────────────────▶ full
  *     ▲  poller: one multicast frame each `poll`        every NIC with carrier: a multicast frame each `poll`/4,
  *     │  others: an answer to the local poller          listing the NICs that it receives

@@ -1,7 +1,7 @@
 /**
  * Runs the polling rounds of each bridged network, which send the due polls and evaluate the results.
  *
- *   light: one poll each `poll`; a missing frame starts full polling
+ *   light: one poll each `poll`; a missing frame, or evidence against a verdict, starts full polling
  *   full:  one poll each `poll`/4, with an evaluation of the window halfway between polls, until no node suspects a fault
  */
 import type { Ms } from '../../input.js';
@@ -10,6 +10,7 @@ import { updateCablingAlarms } from './cabling.js';
 import { expirePeerReports } from './connectivity.js';
 import { collectOverduePolls, type MissedPoll } from './expectation.js';
 import { expireNicFlapHoldDown } from '../interfaces/flap.js';
+import { reopenContradictedVerdicts } from '../interfaces/new-evidence.js';
 import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet, evaluateRoutedNic } from '../interfaces/nic-evaluation.js';
 import { lightPollIntervalMs, updatePollDeadlineForNet } from './poll-schedule.js';
 import {
@@ -80,13 +81,15 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   if (misses.length > 0) return handleMissedPolls(context, net, misses);
   if (now < net.pollDueAt) return;
   net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(env), now));
-  // On a routed network, the evidence against a NIC comes with the peers' heartbeats, which start no full polling.
-  if (bridgedNetConfig(env, net.name).routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
+  // A routed network has no polls to compare, so its only NIC is judged at once, and without full polling.
+  const { routed } = bridgedNetConfig(env, net.name);
+  if (routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
   if (sendLightPolls(context, net)) {
     startFullPollingOnSuspicion(context, net, 'target-missed', {});
     return;
   }
   expireDelaysAndHolds(context, net);
+  if (!routed) reopenContradictedVerdicts(context, net);
 }
 
 /**
