@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { parseRoute } from '../../src/config/values/route.js';
 import { readClusterFileToApply } from '../../src/cli/trusted-file.js';
 import { writeAcceptedConfig } from '../../src/daemon/revisions/accepted-config.js';
 import { checkRouteSyntax } from '../../src/host/programs/route-syntax.js';
@@ -108,4 +109,11 @@ test.each([
 ])('the host check of $why', async ({ route, before, errors }) => {
   const cluster = clusterWith(route, before);
   expect(await checkPackageRoutes(cluster, cluster.nodes[0]!, cluster.packages[0]!)).toHaveLength(errors);
+});
+
+test.each([
+  { why: 'released versions add it for IPv6', route: 'default via inet6 fe80::1 dev eth0', family: 6 },
+  { why: 'ip prints it for IPv4', route: 'default via inet6 fe80::1 dev eth0 proto bgp', family: 4 },
+])('a default route is IPv$family if $why', ({ route, family }) => {
+  expect(parseRoute(route).family).toBe(family);
 });

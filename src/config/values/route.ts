@@ -25,12 +25,13 @@ export interface PackageRoute {
 
 /** This never fails, because only `ip` judges the syntax. */
 export function parseRoute(text: string): PackageRoute {
-  const words = withoutReportedState(text.trim().split(/ +/)).map(withPrefixLength);
+  const written = text.trim().split(/ +/);
+  const words = withoutReportedState(written).map(withPrefixLength);
   const hops = nextHopsOf(words);
   // `ip route` prints both a nexthop object and its contents, but the kernel takes only one. IDs differ between hosts.
   if (words.includes('nhid') && hops.some(({ dev }) => dev !== undefined)) words.splice(words.indexOf('nhid'), 2);
   const destination = findRouteDestination(words) ?? '';
-  return { family: familyOf(destination, words), words, destination, hops };
+  return { family: familyOf(destination, written), words, destination, hops };
 }
 
 /** Returns the destination among the arguments of a route, or undefined if there is none. */
@@ -82,8 +83,10 @@ function nextHopsOf(route: readonly string[]): NextHop[] {
 
 function familyOf(destination: string, words: readonly string[]): 4 | 6 {
   if (destination !== 'default') return destination.includes(':') ? 6 : 4;
-  // `ip route` prints "via inet6" only for IPv4 routes, and "pref" only for IPv6 routes.
-  const values = words.filter((_, i) => !['inet6', ...BEFORE_NAME].includes(words[i - 1] ?? ''));
-  if (values.some((word) => word.includes(':'))) return 6;
-  return values.includes('pref') && !values.some((word) => /^\d+(?:\.\d+){3}$/.test(word)) ? 6 : 4;
+  const values = words.filter((_, i) => !BEFORE_NAME.includes(words[i - 1] ?? ''));
+  if (values.some((word) => /^\d+(?:\.\d+){3}$/.test(word))) return 4;
+  // `ip route` prints "via inet6" only for IPv4 routes. Without `proto`, it is an IPv6 route in all versions of baton.
+  if (values.includes('inet6') && values.includes('proto')) return 4;
+  // It prints "pref" only for IPv6 routes.
+  return values.some((word) => word.includes(':') || word === 'pref') ? 6 : 4;
 }
