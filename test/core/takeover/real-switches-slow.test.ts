@@ -126,6 +126,38 @@ test('a probe that announceRate holds back does not count as unanswered', async 
   expect(alarms('alpha')).toContain('address-in-use');
 });
 
+describe('with announceRate 5, an old server that has 20 addresses', () => {
+  const addresses = virtualIps(20);
+  const claims = addresses.map((address) => `claim-silently other ${address}`);
+  const releases = claims.map((claim) => `-${claim}`);
+
+  test.each([
+    { why: 'is replaced after one probe for each', steps: [...releases, 6], served: ['alpha'] },
+    { why: 'blocks the start while it keeps one', steps: [...releases.toSpliced(7, 1), 12], served: [] },
+    {
+      why: 'may pass one to another host',
+      steps: [...releases, `claim-silently router ${addresses[7]}`, 12],
+      served: [],
+    },
+    {
+      why: 'is replaced if only the switch answers',
+      before: ['suppress-arp lan'],
+      steps: ['client-off other', 20],
+      served: ['alpha'],
+    },
+  ])('$why', async ({ before = [], steps, served }) => {
+    const { play, holders, alarms } = await start({
+      addresses,
+      net: { announceRate: 5 },
+      before: [...before, ...claims],
+    });
+    await play(3);
+    expect(alarms('alpha')).toContain('address-in-use');
+    await play(...steps);
+    expect(holders()).toEqual(served);
+  });
+});
+
 test('the coordinator waits for probes that announceRate slows down', async () => {
   const { play, holders } = await start({ addresses: virtualIps(8), net: { announceRate: 1 } });
   expect(holders()).toEqual([]);

@@ -105,7 +105,10 @@ export function recordFirstClaimAnswer(
   const isInherited = state.floating.firstClaims?.inherited[floating.package]?.addresses.includes(floating.id) === true;
   const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
   if (isOwnMac({ env, state }, mac) && !mayBeShared) return;
-  if (isBroadcastRound(probe) && probe.macs?.[floating.id] === mac) return;
+  if (probe.unansweredUnicasts?.[floating.id]) {
+    if (isBroadcastRound(probe) && probe.macs?.[floating.id] === mac) return;
+    delete probe.unansweredUnicasts;
+  }
   if (mayBeShared) delete probe.macs?.[floating.id];
   else (probe.macs ??= {})[floating.id] = mac;
   probe.firstAnsweredAt ??= now;
@@ -233,6 +236,24 @@ const isSilent = ({ answer, silentRounds }: FirstClaimProbe): boolean =>
 const isBroadcastRound = ({ silentRounds }: FirstClaimProbe): boolean =>
   silentRounds % ROUNDS_PER_BROADCAST === SILENT_ROUNDS_AFTER_ANSWER;
 
+/**
+ * While one address answers, the others need no probe. Once it is silent, they join its repeated probes only as far as that
+ * costs no time under `announceRate`. The broadcast round then probes each of them.
+ */
+function addressesOfRound({ env }: TakeoverContext, probe: FirstClaimProbe, all: FloatingAddress[]): FloatingAddress[] {
+  const watched = all.find(({ id }) => id === probe.answer?.address);
+  if (watched === undefined || isBroadcastRound(probe) || isSilent(probe)) return all;
+  if (probe.silentRounds === 1) return [watched];
+  const rate = all.reduce(
+    (least, { net }) => Math.min(least, findNetConfig(env, net)?.announceRate ?? Infinity),
+    Infinity,
+  );
+  const room = Math.max(1, Math.floor((rate * WATCH_INTERVAL_MS) / 1000));
+  if (all.length <= room) return all;
+  const others = all.filter((it) => it !== watched && !probe.unansweredUnicasts?.[it.id]);
+  return [watched, ...others].slice(0, room);
+}
+
 function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): void {
   const { now } = context;
   const isHere = isPlacedHere(context, name);
@@ -249,12 +270,10 @@ function advanceProbe(context: TakeoverContext, claims: FirstClaimsState, name: 
     const wasSilent = isSilent(probe);
     probe.silentRounds++;
     judgeAnswers(context, name, probe);
-    // While one address answers, the others need no probe.
-    const answering = probe.silentRounds === 1 ? all.filter(({ id }) => id === probe.answer?.address) : [];
     const isStarting = isHere && !wasSilent && isSilent(probe);
     // The router will ask for each address, and the kernel will answer.
     if (isStarting) for (const it of all) countProbe(context, it);
-    round = isStarting ? [] : answering.length > 0 ? answering : all;
+    round = isStarting ? [] : addressesOfRound(context, probe, all);
   }
   probe.dueAt = now + (probe.answer || isSilent(probe) ? WATCH_INTERVAL_MS : PROBE_INTERVAL_MS);
   const sent = sendProbes(context, probe, round);
@@ -276,6 +295,7 @@ function sendProbes(context: TakeoverContext, probe: FirstClaimProbe, round: rea
     if (!observed?.carrier) continue;
     const mac = isBroadcastRound(probe) ? undefined : probe.macs?.[id];
     out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(env.cluster, observed, prefix.address, mac) });
+    if (mac !== undefined) (probe.unansweredUnicasts ??= {})[id] = true;
     countProbe(context, floating);
   }
   return round.length;

@@ -84,6 +84,8 @@ export interface FirstClaimProbe {
   isSlowed?: true;
   /** The MAC address that has answered for each address, and to which its probes now go. */
   macs?: Record<string, string>;
+  /** The addresses whose unicast probe is unanswered. Only for these can an answer to a broadcast be put down to a switch. */
+  unansweredUnicasts?: Record<string, true>;
   /** The latest answer from another host. */
   answer?: { address: string; mac: string };
   /** The last heartbeat from the package's node, and the number of rounds since the first answer that have had one. */
