@@ -9,7 +9,8 @@
  *   wait ──received──▶ mac        no report, or no peer to ask ──▶ mac, tested again later
  *     └──not received──▶ plain: the address uses the NIC and its MAC, with an alarm; tested again later
  *
- * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
+ * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it. For the same
+ * reason, a MAC that moves between this node's NICs is used during its test.
  */
 import type { Cause } from '../../reporting/cause.js';
 import { ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
@@ -48,7 +49,8 @@ const PROBED_NEIGHBORS_MAX = 4;
 export function startOrEndMacReachabilityTests(context: TakeoverContext, served: ReadonlySet<string>): void {
   const { env, state } = context;
   if (floatingMacs(env.cluster).size === 0) return;
-  const { own } = state.floating.macTests;
+  const { macTests } = state.floating;
+  const { own } = macTests;
   const wanted = new Map<string, FloatingAddress>();
   const barred = addressesBlockedByConfigChange(env, context.servingPermission.document);
   for (const floating of floatingAddresses(env.cluster)) {
@@ -61,15 +63,18 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
     // Skip a package that briefly keeps running on a node that a new configuration excludes, where it has no macvlan.
     if (name !== null && floatingInterfaceNames(env).includes(name)) wanted.set(name, floating);
   }
+  const moving = new Set(macTests.moving);
   for (const [name, test] of Object.entries(own)) {
     if (test.of === 'follow' || wanted.has(name)) continue;
+    if (test.use === 'mac') moving.add(test.mac);
     delete own[name];
     clearTakeoverAlarm(context, macTestAlarmKey(test));
   }
   for (const [name, { net, mac, prefix }] of wanted) {
     const nic = activeNicForNet(context, net);
     if (name in own || nic === null || mac === undefined || !isMacUnusedOnOtherNics(context, mac, name)) continue;
-    const use = usedBefore(context, name, nic, mac);
+    const found = usedBefore(context, name, nic, mac);
+    const use = found === 'wait' && moving.has(mac) ? 'mac' : found;
     const { address } = probeAddressFor(context, mac, net) ?? prefix;
     // If the previous daemon fell back to the NIC's own MAC (`plain`), delay the retest for as long as its lease may
     // last, because a daemon restart must not disturb clients (invariant S13).
@@ -79,10 +84,12 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
       event: 'mac-taken',
       net,
       nic,
-      cause: use === 'wait' ? 'placed' : 'left-by-earlier-run',
+      cause: found === 'wait' ? 'placed' : 'left-by-earlier-run',
       evidence: { mac },
     });
   }
+  const untested = [...wanted].flatMap(([name, { mac }]) => (name in own ? [] : mac!));
+  macTests.moving = untested.filter((mac) => moving.has(mac));
 }
 
 /**

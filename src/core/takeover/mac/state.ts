@@ -26,6 +26,8 @@ export interface MacReachabilityTest {
 export interface MacReachabilityTestsState {
   /** This node's tests, by macvlan name. */
   own: Record<string, MacReachabilityTest>;
+  /** The MACs that clients were using on one NIC, and whose test on the next has not begun. */
+  moving?: string[];
   token: number;
   /** The time at which a test frame from each MAC address was last received. */
   heardAt: Record<string, Ms>;
