@@ -10,6 +10,7 @@
  *   optional report: digest 4 · flags 1 · echo tally 4 · ARP tally 4 · count 1, and for each entry:
  *     member 2 · state 1 · tally 8 · totals 8 · loss 2 · round trip 3 · jitter 3
  *   then, except from version 0.4.0, for each entry: delay 1 · latest round trip 3
+ *   then, optionally: the time for which the NIC has been steady           4, in milliseconds
  *
  * In a frame, 4 bytes follow the HMAC. The sender's driver puts into them the microseconds from the timestamp to the
  * departure, like the correction field of IEEE 1588, and the receiver's driver takes them out. They affect only latency.
@@ -76,6 +77,8 @@ export interface QualityReport {
   receives: boolean;
   /** Whether the NIC's traffic should move, because it is blamed or behind a lossy trunk. */
   isAvoided: boolean;
+  /** The time for which the NIC has worked without an interruption. Idle probes and versions before 0.8.0 omit it. */
+  steadyForMs?: Ms;
   witness: WitnessTallies;
   entries: { member: number; measured: PathMeasurement }[];
 }
@@ -95,7 +98,7 @@ export interface LinkProbe {
   /** The rate at which the sender asks the receiver to probe. */
   asks: ProbeRate;
   load: NicLoadLevels;
-  /** Whether the sender has just stalled, so that this probe proves nothing. */
+  /** Whether the sender has just stalled or regained its link, so that this probe proves nothing. */
   isUnsteady: boolean;
   time: Ms;
   /** The time in the receiver's latest probe, or 0, and how long the sender has held it. */
@@ -147,6 +150,7 @@ function writeReport(writer: FieldWriter, report: QualityReport): void {
     writer.number(DELAYS.indexOf(measured.latest?.delay ?? 'normal'), 1);
     writeTime(writer, measured.latest?.roundTripMs ?? null);
   }
+  if (report.steadyForMs !== undefined) writer.number(bounded(report.steadyForMs, 2 ** 32 - 1), 4);
 }
 
 function writeTime(writer: FieldWriter, time: Ms | null): void {
@@ -217,6 +221,7 @@ function readReport(reader: FieldReader, end: number): QualityReport {
     sends: (flags & 1) !== 0,
     receives: (flags & 2) !== 0,
     isAvoided: (flags & 4) !== 0,
+    ...(reader.at + 4 <= end && { steadyForMs: reader.number(4) }),
     witness,
     entries,
   };

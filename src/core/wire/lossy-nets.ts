@@ -13,15 +13,16 @@ const CLEANER_NODES_MAX = 4;
 export interface LossyNetEntry {
   net: number;
   isLossy: boolean;
+  isFlapping?: true;
   cleaner: number[];
 }
 
 export function encodeLossyNets(entries: readonly LossyNetEntry[]): HeartbeatPart {
   const writer = new FieldWriter();
-  for (const { net, isLossy, cleaner } of entries.slice(0, NETS_MAX)) {
+  for (const { net, isLossy, isFlapping, cleaner } of entries.slice(0, NETS_MAX)) {
     const listed = cleaner.slice(0, CLEANER_NODES_MAX);
     writer.number(net, 2);
-    writer.number(Number(isLossy), 1);
+    writer.number(Number(isLossy) | (isFlapping ? 2 : 0), 1);
     writer.number(listed.length, 1);
     for (const node of listed) writer.number(node, 2);
   }
@@ -34,7 +35,12 @@ export function decodeLossyNets(bytes: Uint8Array): LossyNetEntry[] | null {
   const entries: LossyNetEntry[] = [];
   while (reader.at < bytes.length && !reader.broken) {
     const [net, flags, count] = [reader.number(2), reader.number(1), reader.number(1)];
-    entries.push({ net, isLossy: (flags & 1) !== 0, cleaner: Array.from({ length: count }, () => reader.number(2)) });
+    entries.push({
+      net,
+      isLossy: (flags & 1) !== 0,
+      ...((flags & 2) !== 0 && { isFlapping: true }),
+      cleaner: Array.from({ length: count }, () => reader.number(2)),
+    });
   }
   return reader.broken ? null : entries;
 }

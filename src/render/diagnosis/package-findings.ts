@@ -82,9 +82,11 @@ const EFFECTS: Readonly<Record<Availability, (labels: string) => string>> = {
   unknown: (labels) => `This node cannot tell whether clients can reach ${labels}.`,
 };
 
-function effectOf({ state, severity, doubt }: ServiceState, labels: string): string {
+function effectOf({ state, severity, doubt, cause }: ServiceState, labels: string): string {
   if (doubt === 'clients-answered')
     return `Clients get answers from ${labels}, which may be errors unless the check is wrong.`;
+  if (state === 'degraded' && severity === 'warning' && cause === 'network')
+    return `Clients of ${labels} are affected, because some of their packets are lost.`;
   return EFFECTS[state === 'degraded' && severity === 'warning' ? 'up' : state](labels);
 }
 

@@ -79,6 +79,7 @@ test.each([0, 1514])('the drivers pass the delay in a probe of length %i without
 test('the lossy networks decode to themselves, and a truncated list is refused', () => {
   const entries = [
     { net: 300, isLossy: true, cleaner: [1, 2] },
+    { net: 1, isLossy: true, isFlapping: true as const, cleaner: [] },
     { net: 0, isLossy: false, cleaner: [] },
   ];
   const { bytes } = encodeLossyNets(entries);
@@ -91,4 +92,11 @@ test('random bytes never make a decoder throw', () => {
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void expect(() => decodeBoth(bytes)).not.toThrow()),
     { seed: SEED },
   );
+});
+
+test('the steady time follows the fields that version 0.7.0 reads', () => {
+  const probe = { ...PROBE, report: { ...PROBE.report!, steadyForMs: 12_345 } };
+  const { bytes } = encodeLinkProbePart(probe);
+  expect(decodeLinkProbePart(bytes)).toEqual(probe);
+  expect(bytes.subarray(0, -4)).toEqual(encodeLinkProbePart(PROBE).bytes);
 });

@@ -20,6 +20,7 @@ import {
   sendFullPolls,
   sendLightPolls,
 } from './poller.js';
+import { trackOutages } from '../quality/flapping.js';
 import { runLinkProbes } from '../quality/quality.js';
 import { updateStandbyNicReadiness } from '../interfaces/readiness.js';
 import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from '../state.js';
@@ -32,6 +33,7 @@ import { sampleSendersIfUseful } from '../interfaces/other-hosts.js';
 /** Updates everything that depends on the verdicts of the network's NICs. */
 export function handleNicHealthChange(context: HealthContext, net: NetState): void {
   const { state } = context;
+  trackOutages(context, net);
   reselectPollingNic(context, net);
   updateStandbyNicReadiness(context, net);
   updatePollDeadlineForNet(state, net);

@@ -8,6 +8,7 @@ import { bridgedNetName } from '../poller/bridged.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { countDroppedInput, type HealthContextWithoutActions, type HealthState } from '../state.js';
 import { qualityOf } from './access.js';
+import { lossByFlapping } from './flapping.js';
 import type { LossyNet, NetQuality } from './state.js';
 
 /** Returns null if the node has a clean NIC on that network, or nothing is known. */
@@ -15,26 +16,33 @@ export function lossOnNet(env: NodeEnvironment, { quality }: HealthState, node: 
   return quality?.lossyNets[node]?.[bridgedNetName(env, net)] ?? null;
 }
 
-export function updateOwnLossyNet(
+export function updateOwnLossyNet(context: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
+  const { name: self } = context.env.self;
+  const { lossyNets } = qualityOf(context.state);
+  const measured = lossByProbes(context, net, quality);
+  const entry = measured?.isLossy ? measured : (lossByFlapping(context, net, quality) ?? measured);
+  if (entry === null) return void delete lossyNets[self]?.[net.name];
+  // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.
+  if (!isDeepEqual(lossyNets[self]?.[net.name], entry)) (lossyNets[self] ??= {})[net.name] = entry;
+}
+
+function lossByProbes(
   { env, state, now }: HealthContextWithoutActions,
   net: NetState,
   quality: NetQuality,
-): void {
+): LossyNet | null {
   const { name: self } = env.self;
   const usable = net.nics.filter((name) => state.nics[name]!.verdict.health !== 'down');
   const isAvoided = (name: string): boolean => {
     const { loss } = state.nics[name]!.verdict;
     return loss?.state === 'lossy' || isHeld(loss?.hold, now);
   };
-  const { lossyNets } = qualityOf(state);
-  if (usable.length === 0 || !usable.every(isAvoided)) return void delete lossyNets[self]?.[net.name];
+  if (usable.length === 0 || !usable.every(isAvoided)) return null;
   const avoided = usable.flatMap((name) => quality.nics[name]!.avoided ?? []);
   const isLossy = avoided.length === usable.length;
   const isCleaner = (node: string): boolean =>
     node !== self && avoided.every(({ cleaner }) => cleaner.some((key) => key.startsWith(`${node}/`)));
-  const entry = { isLossy, cleaner: isLossy ? env.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
-  // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.
-  if (!isDeepEqual(lossyNets[self]?.[net.name], entry)) (lossyNets[self] ??= {})[net.name] = entry;
+  return { isLossy, cleaner: isLossy ? env.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
 }
 
 export function buildLossyNetsReport({ env, state }: HealthContextWithoutActions): HeartbeatPart | null {
@@ -42,9 +50,9 @@ export function buildLossyNetsReport({ env, state }: HealthContextWithoutActions
   if (own === undefined) return null;
   const { nets, nodes } = env.cluster;
   return encodeLossyNets(
-    Object.entries(own).map(([net, { isLossy, cleaner }]) => ({
+    Object.entries(own).map(([net, { cleaner, ...flags }]) => ({
       net: nets.findIndex(({ name }) => name === net),
-      isLossy,
+      ...flags,
       cleaner: cleaner.map((node) => nodes.findIndex(({ name }) => name === node)).filter((index) => index >= 0),
     })),
   );
@@ -59,8 +67,8 @@ export function handleLossyNetsReport(
   if (entries === null) return countDroppedInput(state, 'heartbeat-malformed');
   const { nets, nodes } = env.cluster;
   const reported: Record<string, LossyNet> = {};
-  for (const { net, isLossy, cleaner } of entries)
+  for (const { net, cleaner, ...flags } of entries)
     if (net < nets.length)
-      reported[nets[net]!.name] = { isLossy, cleaner: cleaner.flatMap((i) => nodes[i]?.name ?? []) };
+      reported[nets[net]!.name] = { ...flags, cleaner: cleaner.flatMap((i) => nodes[i]?.name ?? []) };
   qualityOf(state).lossyNets[node] = reported;
 }

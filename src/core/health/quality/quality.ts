@@ -6,7 +6,7 @@
  *    └── a lost poll or probe ────┘                      ▼                             ▼
  *                           delivery, ping targets ─▶ table ─▶ suspects ─▶ locate ─▶ faults ─▶ alarms, dead-parts, status
  *
- * Only the upper branch moves traffic.
+ * Only the upper branch moves traffic. `flapping` adds the outages of a link that keeps going down to `lossy-nets`.
  */
 import type { LinkQualityStatus } from '../../reporting/link-status.js';
 import { retainEntries } from '../../configured/removed-names.js';
@@ -19,6 +19,7 @@ import { updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
 import { logDeadParts } from './dead-parts.js';
 import { explainTable } from './faults.js';
+import { recordLostTargets, reviewOutages } from './flapping.js';
 import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
 import { buildLossMatrix } from './matrix.js';
@@ -44,6 +45,11 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   const { testing } = qualityOf(state);
   const { idleMs, testMs, sampleMs } = paceOf(env.cluster);
   const { dueAt } = state;
+  if (net.polling === 'full') recordLostTargets(context, net, quality);
+  if (quality.flapping) {
+    reviewOutages(context, net, quality);
+    updateOwnLossyNet(context, net, quality);
+  }
   const rate = updateProbeRate(context, net.name);
   // A test that begins here sends its first round now, and needs no wake-up for it.
   state.dueAt = dueAt;

@@ -90,7 +90,8 @@ function measure(context: HealthContextWithoutActions, nic: NicState, path: Rece
   if (probe.isUnsteady) path.open = null;
   closeSampleIfDue(path, load === 'full', now, limits);
   // Frames that were sent before this NIC had carrier, or before this daemon recovered, were not lost on the way.
-  const isSteady = !probe.isUnsteady && path.at >= qualityOf(state).unsteadyUntil && path.at >= (nic.linkAt ?? 0);
+  const hadCarrier = nic.link === 'up' && path.at >= (nic.linkAt ?? 0);
+  const isSteady = !probe.isUnsteady && path.at >= qualityOf(state).unsteadyUntil && hadCarrier;
   if (isSteady) {
     const lost = countProbe(path, probe, now, limits);
     const floorMs = load === 'busy' ? shortestRoundTripToNode(context, nic.net, probe.node) : Infinity;
@@ -98,7 +99,7 @@ function measure(context: HealthContextWithoutActions, nic: NicState, path: Rece
       recordRoundTrip(path, Math.max(0, now - echo - heldMs), load === 'reverse' ? null : floorMs, now, limits);
     if (lost > 0 && path.lossy === null) startTest(context, nic.net, path.score > URGENT_SCORE);
   }
-  Object.assign(path, { small, large, mtu, time, at: now });
+  Object.assign(path, { small, large, mtu, time, echo, at: now });
 }
 
 /** On a busy NIC, even the shortest round trip may have met a queue. The other paths to that node are as long, and may have none. */

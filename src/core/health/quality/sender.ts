@@ -15,6 +15,7 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { heartbeatPathKey } from '../heartbeats/path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
+import { steadyTimeMs } from './flapping.js';
 import { loadLevels } from './load.js';
 import { digestTag, limitsOf, witnessTallies } from './matrix.js';
 import { paceOf } from './pace.js';
@@ -95,6 +96,8 @@ function nextProbe(
   const toIncarnation = partner.node === env.self.name ? env.incarnation : state.sessions[partner.node]!.accepted;
   const heard = pair.reception?.incarnation === toIncarnation ? pair.reception : null;
   pair[isLarge ? 'large' : 'small']++;
+  // The probes that were sent into an outage before it was noticed must not count against the path as well.
+  const isResuming = quality.flapping !== undefined && (heard?.echo ?? 0) < (nic.linkAt ?? 0);
   return {
     node: env.self.name,
     nic: nic.nic,
@@ -108,23 +111,26 @@ function nextProbe(
     mtu: env.host[nic.nic]?.mtu ?? 0,
     asks: rateUntil(quality.wanted, now),
     load: loadLevels(context, nic.nic),
-    isUnsteady: now < qualityOf(state).unsteadyUntil,
+    isUnsteady: isResuming || now < qualityOf(state).unsteadyUntil,
     time: now,
     echo: heard?.time ?? 0,
     heldMs: heard ? now - heard.at : 0,
-    report: partner.node === env.self.name ? null : reportIfDue(context, net, own, pair),
+    report: partner.node === env.self.name ? null : reportIfDue(context, net, nic, pair),
   };
 }
 
 function reportIfDue(
-  { env, now }: HealthContextWithoutActions,
+  context: HealthContextWithoutActions,
   net: NetState,
-  own: NicQuality,
+  nic: NicState,
   pair: Pair,
 ): QualityReport | null {
+  const { env, state, now } = context;
   const pace = paceOf(env.cluster);
   if (now - pair.reportedAt < pace.sampleMs / 3) return null;
   pair.reportedAt = now;
+  const quality = netQualityOf(state, net.name);
+  const own = nicQualityOf(quality, nic.nic);
   const entries = net.members.flatMap(({ key }, member) => {
     const path = own.pairs[key]?.reception;
     return path && now - path.at < 2 * pace.outageMs
@@ -136,6 +142,7 @@ function reportIfDue(
     sends: own.blame.sends !== undefined,
     receives: own.blame.receives !== undefined,
     isAvoided: own.avoided !== null,
+    ...(rateUntil(quality.asked, now) !== 'idle' && { steadyForMs: steadyTimeMs(context, nic) }),
     witness: witnessTallies(own),
     entries: entries.slice(0, REPORT_ENTRIES_MAX),
   };

@@ -26,6 +26,8 @@ export interface Reception {
   mtu: number;
   time: Ms;
   at: Ms;
+  /** The time at which the local NIC sent the latest probe that the other NIC is known to have received. */
+  echo?: Ms;
   total: Tally;
   open: Sample | null;
   /** The closed samples of the evidence window, without those that met a queue. */
@@ -68,6 +70,8 @@ export interface NicQuality {
   lossySince: Record<string, Ms>;
   /** When such a path was last lossy without another NIC being to blame. */
   ownLossAt?: Ms;
+  /** When its ping targets were last silent after they had answered. */
+  targetsLostAt?: Ms;
   blame: Partial<Record<Direction, Blame>>;
   /** When each finding that still awaits its confirmation was first made. */
   suspectedAt: Partial<Record<Direction | 'detour', Ms>>;
@@ -88,7 +92,17 @@ export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries'> {
   senders?: Record<string, { total: Tally; heardAfter: Ms }>;
 }
 
+/** A period in which a lost link left this node without a working NIC on a network. */
+export interface Outage {
+  from: Ms;
+  until: Ms | null;
+  /** The counts of the probes to and from each NIC of the other nodes when it began. */
+  totals: Record<string, Record<Direction, Tally>>;
+}
+
 export interface NetQuality {
+  /** It is present while there are recent outages. `isProven` means that they have amounted to flapping. */
+  flapping?: { outages: Outage[]; suspectedAt: Ms | null; isProven: boolean };
   /** The local NICs by their bare names. */
   nics: Record<string, NicQuality>;
   rows: Record<string, RemoteRow>;
@@ -121,6 +135,8 @@ export interface NetQuality {
 /** A network on which a node has no clean NIC, either now (`isLossy`) or because all of them are still held. */
 export interface LossyNet {
   isLossy: boolean;
+  /** Set if the only loss is that of a flapping link, which may have been repaired since its latest outage. */
+  isFlapping?: true;
   /** The nodes that are measured to be clean, if packages should move. */
   cleaner: string[];
 }

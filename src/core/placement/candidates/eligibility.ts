@@ -71,7 +71,10 @@ export function lossyNetsOf(
   return packageNets(snapshot, candidate).flatMap((net) => (lossy[net] ? { ...lossy[net], net } : []));
 }
 
-/** Returns the loss that makes `node` a worse place than `from`. An operator need not wait for the end of a hold. */
+/**
+ * Returns the loss that makes `node` a worse place than `from`. An operator need not wait for the end of a hold, nor until
+ * baton can tell that a link has stopped flapping.
+ */
 function findLoss(
   snapshot: ClusterSnapshot,
   candidate: Package,
@@ -82,7 +85,7 @@ function findLoss(
   const nets = lossyNetsOf(snapshot, candidate, node);
   if (nets.length === 0) return null;
   const isSourceLossy = lossyNetsOf(snapshot, candidate, from).some(({ isLossy }) => isLossy);
-  const lossy = nets.find(({ isLossy }) => isLossy);
+  const lossy = nets.find(({ isLossy, isFlapping }) => isLossy && !(byOperator && isFlapping));
   if (lossy) return byOperator && isSourceLossy ? null : { code: 'net-lossy', node, net: lossy.net };
   return byOperator || isSourceLossy ? null : { code: 'net-recently-lossy', node, net: nets[0]!.net };
 }

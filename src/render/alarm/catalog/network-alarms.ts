@@ -42,7 +42,7 @@ export const NETWORK_ALARMS = {
     news: ['{nic} on {node} is flapping', '{nic} on {node} has stopped flapping'],
     meaning:
       'An interface went down several times in a short period. baton does not move addresses back to it until it has been stable for a while.',
-    effect: 'Clients are not affected while another interface carries the addresses.',
+    effect: 'Clients of this node are cut off during each failure, unless another interface carries the addresses.',
     action: 'Check the cable, the transceiver and the switch port of the interface.',
     page: 'docs/configuring/networks.md',
     text: ({ nic, times, windowMs, holdMs }) =>

@@ -17,20 +17,34 @@ const [TWO, THREE] = [
   ['alpha', 'beta', 'gamma'],
 ];
 
-function network({ nodes = TWO, nics = { eth0: 'left' }, web = {}, net = {} } = {}): Scenario {
+function network({
+  nodes = TWO,
+  nics = { eth0: 'left' },
+  web = {},
+  net = {},
+  timing = {},
+  hasCable = false,
+} = {}): Scenario {
   const each = (of: (n: number) => object) => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
   const standby = Object.keys(nics).slice(1);
   return scenario(
     'loss',
     {
-      switches: ['left', 'right'],
+      switches: ['left', 'right', ...(hasCable ? ['cable'] : [])],
       trunks: ['left-right'],
-      nodes: each(() => nics),
+      nodes: each(() => ({ ...nics, ...(hasCable && { hb0: 'cable' }) })),
       clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'] } },
     },
     {
-      nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'], ...net } },
-      nodes: each((n) => ({ public: { primary: 'eth0', standby, address: `10.77.0.${n}/24` } })),
+      ...(Object.keys(timing).length > 0 && { timing }),
+      nets: {
+        public: { heartbeat: 'public', targets: ['10.77.0.254'], ...net },
+        ...(hasCable && { private: { heartbeat: 'private' } }),
+      },
+      nodes: each((n) => ({
+        public: { primary: 'eth0', standby, address: `10.77.0.${n}/24` },
+        ...(hasCable && { private: { primary: 'hb0', address: `10.78.0.${n}/24` } }),
+      })),
       ...(nodes.length === 2 && { quorum: 'none' }),
       packages: { web: { nodes, resources: [ADDRESS], ...web } },
     },
@@ -261,4 +275,94 @@ test('the effect of a cut trunk includes the clients behind it', { tags: 'releas
   await wait(5);
   const problem = diagnose(await status()).find(({ kind }) => kind === 'paths-dead');
   expect(problem?.effect).toMatch(/is being served by alpha\. Clients .* may be cut off\.$/);
+});
+
+const VM_TIMING = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
+
+describe.each([
+  { name: 'a pair of virtual machines', layout: { timing: VM_TIMING }, downMs: 1000, tags: [] },
+  { name: 'a pair with a heartbeat cable', layout: { hasCable: true }, downMs: 500, tags: ['release'] },
+  { name: 'three nodes', layout: { nodes: THREE }, downMs: 300, tags: ['release'] },
+])('a flapping link in $name', ({ layout, downMs, tags }) => {
+  type Cluster = Awaited<ReturnType<typeof start>>;
+  const flap = (node: string, times: number): string => `flap ${node}.eth0 ${downMs}ms 1s ${times}`;
+  const secondsOf = (times: number): number => (times * (downMs + 1000)) / 1000;
+  const repeat = async ({ inject, heal, wait }: Cluster, ...faults: string[]): Promise<void> => {
+    for (let i = 0; i < 10; i++) {
+      for (const fault of faults) await inject(fault);
+      await wait(downMs / 1000);
+      for (const fault of faults) await heal(fault);
+      await wait(1);
+    }
+  };
+  const play = async ({ inject, wait }: Cluster, fault: string, seconds: number): Promise<void> => {
+    await inject(fault);
+    await wait(seconds);
+  };
+
+  test('the package moves once, and fails back when the link has stayed up for 30 s', { tags }, async () => {
+    const cluster = await start(network({ ...layout, web: { failback: 'automatic' } }));
+    await play(cluster, flap('alpha', 15), 12);
+    expect(cluster.moves()).toEqual(['lossy-link beta']);
+    expect(await cluster.nextMove(secondsOf(15) - 12 + 27)).toBeUndefined();
+    expect(await cluster.nextMove(30)).toBe('failback alpha');
+  });
+
+  test('an operator can move the package back at once, and only new outages undo that', { tags }, async () => {
+    const cluster = await start(network(layout));
+    await play(cluster, flap('alpha', 10), secondsOf(10));
+    await cluster.lab.runCommand('beta', ['package', 'move', 'web', '--to', 'alpha']);
+    await cluster.wait(8);
+    expect(cluster.moves()).toEqual(['lossy-link beta', 'operator alpha']);
+    await cluster.inject(flap('alpha', 10));
+    expect(await cluster.nextMove(12)).toBe('lossy-link beta');
+  });
+
+  test.for<[string, (cluster: Cluster) => Promise<void>]>([
+    ['a plug bounces', (it) => play(it, 'flap alpha.eth0 30ms 170ms 4', 2)],
+    ['the link blinks', (it) => play(it, 'flap alpha.eth0 20ms 3s 4', 12)],
+    ["only the standby's link flaps", (it) => play(it, flap('beta', 10), secondsOf(10))],
+    ['only the router flaps', (it) => repeat(it, 'client-off client')],
+    ['the shared switch flaps', (it) => repeat(it, 'switch-off left')],
+    ['the standby keeps its carrier, but shares the outages', (it) => repeat(it, 'cut alpha.eth0', 'switch-mute left')],
+    [
+      'the shared switch flaps after the active node has blinked',
+      async (it) => {
+        await play(it, flap('alpha', 2), secondsOf(2));
+        await repeat(it, 'switch-off left');
+      },
+    ],
+    ...['in', 'out'].map((way): [string, (cluster: Cluster) => Promise<void>] => [
+      `the standby began to lose frames (${way}) a second earlier`,
+      async (it) => {
+        await play(it, `loss 10% beta.eth0 ${way}`, 1);
+        await play(it, flap('alpha', 10), secondsOf(10));
+      },
+    ]),
+  ])('nothing moves if %s', { tags }, async ([, history]) => {
+    const cluster = await start(network({ ...layout, web: { nodes: TWO } }));
+    const before = cluster.lab.journal().length;
+    await history(cluster);
+    await cluster.wait(6);
+    expect(cluster.lab.journal().length).toBeGreaterThan(before);
+    expect(cluster.moves()).toEqual([]);
+  });
+
+  test.for([
+    { why: 'its program', settings: { web: WITH_PROGRAM } },
+    { why: 'reportOnly', settings: { net: { quality: { reportOnly: true } } } },
+  ])('a package that stays because of $why is degraded until the flapping ends', { tags }, async ({ settings }) => {
+    const cluster = await start(network({ ...layout, ...settings }));
+    await play(cluster, flap('alpha', 10), secondsOf(10));
+    for (const node of TWO) {
+      const known = await cluster.status(node);
+      expect(known.packages[0]!.netsLossy).toEqual(['public']);
+      expect(diagnose(known).map(({ effect }) => effect)).toContainEqual(
+        expect.stringMatching(/^Clients of .* are affected/),
+      );
+    }
+    await cluster.wait(8);
+    expect((await cluster.status()).packages[0]!.netsLossy).toBeUndefined();
+    expect(cluster.moves()).toEqual([]);
+  });
 });
