@@ -87,11 +87,6 @@ export interface LinuxDriverOptions extends LinuxDriverConfig {
  * half of this early or late, so that it can share another wake-up.
  */
 const COUNTER_SLACK_FRACTION = 1 / 8;
-/**
- * The sent packet counters are read only once in this many readings, because they are just displayed and are not
- * evidence of health.
- */
-const TX_COUNTER_INTERVAL = 10;
 
 /** The time for which a wake-up reads ARP and neighbor discovery frames, as a fraction of the shortest stall. */
 const FLOOD_SHARE = 1 / 4;
@@ -111,7 +106,6 @@ export class LinuxDriver implements Driver {
   #handleInput: ((input: Input) => void) | null = null;
   #delivering = false;
   #inBatch = false;
-  #readings = 0;
   #isStarted = false;
   #exiting = false;
   #deadline: Ms = Infinity;
@@ -283,7 +277,7 @@ export class LinuxDriver implements Driver {
   #readCounters(): void {
     if (isAnyDescriptorReady()) this.#wire.packets.drainLinkLocal();
     const linkLocal = (nic: string): number => this.#wire.packets.linkLocalCount(nic);
-    const counters = this.#wire.counters.read(linkLocal, this.#readings++ % TX_COUNTER_INTERVAL === 0);
+    const counters = this.#wire.counters.read(linkLocal);
     const senders = this.#wire.senders.take();
     this.#deliver({ kind: 'counters-read', counters, ...(senders && { senders }) });
   }

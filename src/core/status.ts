@@ -74,6 +74,12 @@ export interface Alarm extends AlarmWords {
   details?: Record<string, unknown>;
 }
 
+/** The packets that a NIC has received and sent per second. */
+export interface PacketRates {
+  rx: number;
+  tx: number;
+}
+
 export interface NicStatus {
   name: string;
   /** The NIC's network. If it has several, this is the first one in the configuration file. */
@@ -90,6 +96,8 @@ export interface NicStatus {
   poller: boolean;
   rxPackets: number;
   txPackets: number;
+  /** The average of about two seconds. It is absent without recent readings, and in versions up to 0.7.0. */
+  packetsPerSecond?: PacketRates;
   /**
    * The number of poll frames received from other NICs since batond started, and the number lost between received ones.
    * An older batond omits this.

@@ -59,6 +59,7 @@ const daemon: DaemonStatus = {
         poller: true,
         rxPackets: 1000,
         txPackets: 1000,
+        packetsPerSecond: { rx: 12_345.6, tx: 0.4 },
         hears: { 'beta/eth0': 120 },
         heardBy: { 'beta/eth0': 130 },
         targets: { '10.77.0.254': { answers: true, agoMs: 40 } },
@@ -96,9 +97,9 @@ test('the output of baton status matches its snapshot', () => {
 
     cluster shop, node alpha
 
-    NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES                NOTES
-    public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -                        ping target 10.77.0.254 does not answer
-             eth1  standby  up                 1 min      1 000  1 000  10.77.0.1/24 fd77::1/64  locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
+    NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES                NOTES
+    public   eth0  primary  down (no carrier)    2 s         -         -  -                        ping target 10.77.0.254 does not answer
+             eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64  locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
 
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
     public   eth1        full                 1"
@@ -110,10 +111,10 @@ test('on a narrow terminal, baton status prints notes below each NIC and reports
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
   const lines = statusText(narrow, noColors, { width: 80 });
   expect(lines.slice(lines.findIndex((line) => line.startsWith('NETWORK'))).join('\n')).toMatchInlineSnapshot(`
-    "NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES
-    public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -
+    "NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES
+    public   eth0  primary  down (no carrier)    2 s         -         -  -
                ping target 10.77.0.254 does not answer
-             eth1  standby  up                 1 min      1 000  1 000  10.77.0.1/24 fd77::1/64
+             eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64
                locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
 
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS

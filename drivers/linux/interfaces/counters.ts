@@ -19,7 +19,6 @@ export class CounterReader {
   readonly #fds: Int32Array;
   readonly #buffer: Uint8Array;
   readonly #lengths: Int32Array;
-  #isSentRead = false;
 
   constructor(nics: NicRegistry) {
     this.#nics = nics;
@@ -31,14 +30,11 @@ export class CounterReader {
 
   /**
    * Returns the counters of the existing NICs, in the order of `Nics.names`. `linkLocal` counts link-local multicast
-   * frames, which do not prove connectivity. If `sent` is false, the sent counts are reused from an earlier reading, if
-   * there was one.
+   * frames, which do not prove connectivity.
    */
-  read(linkLocal: (nic: string) => number, sent = true): NicCounters[] {
+  read(linkLocal: (nic: string) => number): NicCounters[] {
     const { names } = this.#nics;
-    const whole = sent || !this.#isSentRead;
-    this.#isSentRead = true;
-    readBatch(whole ? this.#fds : this.#fds.subarray(0, names.length), this.#buffer, SLOT_BYTES, this.#lengths);
+    readBatch(this.#fds, this.#buffer, SLOT_BYTES, this.#lengths);
     const counters: NicCounters[] = [];
     names.forEach((nic, i) => {
       const j = names.length + i;
@@ -58,7 +54,6 @@ export class CounterReader {
     try {
       this.#fds[at] = openSync(`${folder}/rx_packets`, 'r');
       this.#fds[at + this.#nics.names.length] = openSync(`${folder}/tx_packets`, 'r');
-      this.#isSentRead = false;
     } catch {
       // The NIC has just been deleted, so it has no counters until it reappears.
       this.#closeFiles(nic);

@@ -16,6 +16,7 @@ import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } fr
 import { diagnoseEnabledKeepalived, diagnoseKeepalived } from './keepalived.js';
 import { diagnoseLeftoverGate } from './leftover-gate.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
+import { diagnoseMissingTargets } from './ping-targets.js';
 import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 import { shellWord } from '../../config/shell-quote.js';
@@ -258,6 +259,7 @@ function fabric({ daemon, cluster, confinement }: HostFacts): Diagnosis[] {
   // frames then do not count as received, although the network works.
   for (const net of hasRunningButSilentPeer(status) ? [] : status.nets) {
     const { name } = net;
+    if (status.alarms.some(({ what, about }) => what === 'net-split' && about.net === name)) continue;
     const blind = isRoutedNet(cluster, name) ? null : diagnoseBlindPorts(cluster, status, net);
     if (blind !== null) {
       found.push(blind);
@@ -326,6 +328,7 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     fabric,
     diagnoseNodeTimeout,
     diagnoseSharedSwitches,
+    diagnoseMissingTargets,
     diagnoseVoters,
     diagnoseCluster,
     settings,

@@ -15,7 +15,7 @@ import { keyRotationText } from './keys-text.js';
 import { nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { formatTable, visibleWidth } from '../../render/text/table.js';
-import { formatCount, formatTimeSpan } from '../../render/text/words.js';
+import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
 
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;
@@ -55,11 +55,15 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): st
     { title: 'ROLE' },
     { title: 'HEALTH' },
     { title: 'SINCE', align: 'right' as const },
-    { title: 'RECEIVED', align: 'right' as const },
-    { title: 'SENT', align: 'right' as const },
+    { title: 'RX PKT/S', align: 'right' as const },
+    { title: 'TX PKT/S', align: 'right' as const },
     { title: 'ADDRESSES' },
     { title: 'NOTES' },
   ];
+  const rate = (value: number | undefined): string => {
+    if (value === undefined) return paint.dim('-');
+    return value === 0 ? paint.warn('0') : formatPacketRate(value);
+  };
   let lastNet = '';
   const rows = status.nics.map((nic) => {
     const nets = (nic.nets ?? [nic.net]).join(', ');
@@ -71,8 +75,8 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): st
       nic.role,
       nicHealthText(nic, paint),
       formatTimeSpan(status.now - nic.since),
-      formatCount(nic.rxPackets),
-      formatCount(nic.txPackets),
+      rate(nic.packetsPerSecond?.rx),
+      rate(nic.packetsPerSecond?.tx),
       nic.carrying.length > 0 ? paint.bold(nic.carrying.join(' ')) : paint.dim('-'),
       notes(nic, status, paint),
     ];

@@ -82,7 +82,7 @@ export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
   const withoutTarget = nets.filter((net) => net.gateway === undefined && !isDedicated(net, nets));
   const advice = withoutTarget.map(
     (net) =>
-      `network ${networkName(net, nets)} has no ping target; with one, a silent fault of ${net.primary} also causes a failover while the network is quiet, or if it affects only one direction; choose a device that is always on, such as a switch, and add to that network under nets: targets: [ADDRESS]`,
+      `network ${networkName(net, nets)} has no ping target; with one, a silent fault of ${net.primary} also causes a failover while the network is quiet, or if it affects only one direction, and if the network splits, the packages move to the target's side automatically; choose a device that is always on, such as a switch, and add to that network under nets: targets: [ADDRESS]`,
   );
   return [...nets.flatMap((net) => net.notes), ...notes, ...advice];
 }

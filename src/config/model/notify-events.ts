@@ -38,7 +38,7 @@ export const NOTIFY_TOPICS = {
     info: ['package-moved', 'package-started'],
   },
   network: {
-    critical: ['address-conflict', 'switch-failed', 'unsuitable', 'gate-refused'],
+    critical: ['address-conflict', 'net-split', 'switch-failed', 'unsuitable', 'gate-refused'],
     warning: [
       'nic-down',
       'nic-failed-over',

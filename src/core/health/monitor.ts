@@ -115,6 +115,7 @@ export {
   sendToPeer,
   type PeerView,
 } from './heartbeats/peer-messaging.js';
+import { updateSplitAlarms } from './interfaces/split-net.js';
 import { handleNeighborsRead, handleSampledSenders } from './interfaces/other-hosts.js';
 export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
@@ -194,6 +195,7 @@ export function handleInput(context: HealthContext, input: Input): void {
     case 'counters-read':
       updateCounters(context, input.counters, env.cluster.timing.pollMs);
       handleSampledSenders(context, input.senders);
+      updateSplitAlarms(context);
       return;
     case 'links-read':
       handleLinksRead(context, input);

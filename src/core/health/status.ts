@@ -20,6 +20,7 @@ import { receptionTimesInReport } from './poller/connectivity.js';
 import { keysStatus } from './sessions/keys.js';
 import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './interfaces/nic-index.js';
+import { packetRates } from './interfaces/packet-rate.js';
 import { linkQualityStatus } from './quality/quality.js';
 import { buildPathTable, describeTable } from './quality/table.js';
 import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
@@ -144,6 +145,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
   const heardBy = hearing.filter((pair) => pair.from === nic.key).map((pair) => [pair.to, pair.agoMs]);
   const nets = env.self.nets.filter(({ primary, standby }) => [primary, ...standby].includes(nic.nic));
   const names = nets.map((part) => part.net);
+  const packetsPerSecond = packetRates(nic.packetSamples ?? [], context.now);
   const link = context.state.links.own[nic.nic];
   return {
     name: nic.nic,
@@ -157,6 +159,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     poller: nic.nic === net.poller && !bridgedNetConfig(env, net.name).routed,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),
+    ...(packetsPerSecond && { packetsPerSecond }),
     polls: { heard: 0, lost: 0, ...nic.polls },
     ...(isProbablyCutOff(context, nic) && { isProbablyCutOff: true }),
     hears: Object.fromEntries(hears) as Record<string, Ms>,

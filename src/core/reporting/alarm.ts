@@ -54,6 +54,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
     limitMs: Ms | undefined;
   };
   cabling: { net: string | undefined; finding: CablingFinding };
+  'net-split': { net: string; nodes: string[] };
   'link-slow': {
     net: string;
     nic: string;

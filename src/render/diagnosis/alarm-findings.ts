@@ -22,7 +22,11 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       const { code, subject, severity, title, problem, statement, effect, action, since } = alarm;
       if (isExplainedByAbsentPeer(status, alarm)) continue;
       const isShared = isClusterWideAlarm(code);
-      if (isShared && found.some((it) => it.kind === code && (it.about.package ?? it.about.node) === subject)) continue;
+      if (
+        isShared &&
+        found.some((it) => it.kind === code && (it.about.package ?? it.about.node ?? it.about.net) === subject)
+      )
+        continue;
       const isLost = code === 'node-lost';
       const { node: peer, program: _program, ...names } = alarm.about;
       const about = isLost
@@ -40,11 +44,24 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         suggestsDoctor: catalogEntry(code).suggestsDoctor,
         title: code === 'node-lost' ? `Node ${subject} is offline` : title,
         alarm: { code, ageMs: status.now - since, ...(!isShared && { node: status.node }) },
-        topic: sharedDelay ?? (isLost ? `node ${subject}` : code === 'no-quorum' ? 'quorum' : `alarm ${code}`),
+        topic: sharedDelay ?? topicOfAlarm(alarm),
         causedBy: sharedDelay ? [sharedDelay] : causesOfAlarm(status, alarm),
       });
     }
   return found;
+}
+
+function topicOfAlarm({ code, subject }: AlarmDescription): Topic {
+  switch (code) {
+    case 'node-lost':
+      return `node ${subject}`;
+    case 'no-quorum':
+      return 'quorum';
+    case 'net-split':
+      return `split ${subject}`;
+    default:
+      return `alarm ${code}`;
+  }
 }
 
 /** A heartbeat cable has no standby interface, and needs none while the node at its other end is off. */
@@ -78,7 +95,8 @@ export function causesOfPathFailure(status: NodeStatus, peer: string, net: strin
   const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nicHealth ?? {});
   const isElsewhere = (nic: string): boolean => status.nics.some((own) => own.name === nic && own.net !== net);
   const isTheirs = theirs.some(([nic, { health }]) => health === 'down' && !isElsewhere(nic));
-  return isTheirs ? [`node ${peer}`, `nics ${peer}`] : [`node ${peer}`];
+  const causes: Topic[] = [`node ${peer}`, `split ${net}`];
+  return isTheirs ? [...causes, `nics ${peer}`] : causes;
 }
 
 function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: AlarmDescription): Topic[] {

@@ -14,7 +14,7 @@ export interface Advice {
 
 /** Identifies what a finding is about, such as `node beta`, `nics alpha` or `alarm no-quorum`. It need not be unique. */
 export type Topic =
-  | `${'alarm' | 'node' | 'nics' | 'cable' | 'nic-lock' | 'lock' | 'package'} ${string}`
+  | `${'alarm' | 'node' | 'nics' | 'cable' | 'split' | 'nic-lock' | 'lock' | 'package'} ${string}`
   | 'quorum'
   | 'maintenance'
   | 'impaired';

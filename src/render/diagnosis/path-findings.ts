@@ -98,6 +98,7 @@ export function deadPathFindings(status: NodeStatus): Finding[] {
         title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
         ...(fault.kind === 'trunk' && status.packages.length > 0 && { effect: trunkEffect(status) }),
         action: placesToCheck(fault),
+        causedBy: [`split ${net}`],
         covers: consequencesOf(status, fault),
       };
     });

@@ -18,6 +18,11 @@ export function formatCount(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ' ');
 }
 
+/** Rounds packets per second to a whole number, unless that could make a slow port look stalled. */
+export function formatPacketRate(rate: number): string {
+  return rate < 1 ? String(rate) : formatCount(Math.round(rate));
+}
+
 export function pluralize(value: number, singular: string, many = `${singular}s`): string {
   return `${value} ${value === 1 ? singular : many}`;
 }

@@ -4,7 +4,7 @@
  */
 import { describeAlarms } from '../../../render/alarm/describe.js';
 import { formatSpeed, switchPortsOf } from '../../../render/text/link-words.js';
-import { pluralize } from '../../../render/text/words.js';
+import { formatPacketRate, pluralize } from '../../../render/text/words.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import type { ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
@@ -114,7 +114,9 @@ function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: S
   const { status } = snapshot.daemon;
   const own = statusReportedBy(snapshot, node)?.nics.find((nic) => nic.name === name);
   const link = own?.link ?? status.peers.find((peer) => peer.node === node)?.links?.[name] ?? {};
+  const rates = own?.packetsPerSecond;
   const remarks = [
+    rates ? `packets/s: ${formatPacketRate(rates.rx)} received, ${formatPacketRate(rates.tx)} sent` : '',
     own?.carrying.length
       ? `${own.carrying
           .map((address) => address.split('/')[0])

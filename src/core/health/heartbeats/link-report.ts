@@ -37,6 +37,7 @@ import { countDroppedInput, NEVER, nicKey, type HealthState, type HealthContextW
 import type { PeerState } from './peer-state.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { recentHostHeardAt, recordHostHeardElsewhere } from '../interfaces/other-hosts.js';
+import { recordHostHeardByPeer } from '../interfaces/split-net.js';
 
 const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'silent'];
 
@@ -147,7 +148,7 @@ export function handleLinkReport(context: HealthContextWithoutActions, peer: Pee
     case PING_TARGET_REPORT_PART_KIND:
       return handleTargetReport(context, peer, part.bytes);
     case HOST_HEARD_PART_KIND:
-      return handleHostHeard(context, part.bytes);
+      return handleHostHeard(context, peer, part.bytes);
     case CONNECTIVITY_PART_KIND: {
       const decoded = decodeConnectivityReport(part.bytes);
       if (decoded === null) countDroppedInput(state, 'heartbeat-malformed');
@@ -156,12 +157,14 @@ export function handleLinkReport(context: HealthContextWithoutActions, peer: Pee
   }
 }
 
-function handleHostHeard(context: HealthContextWithoutActions, bytes: Uint8Array): void {
+function handleHostHeard(context: HealthContextWithoutActions, peer: PeerState, bytes: Uint8Array): void {
   const { env, state, now } = context;
   const report = decodeHostHeard(bytes);
   if (report === null) return countDroppedInput(state, 'heartbeat-malformed');
   const net = state.nets[env.cluster.nets[report.net]?.name ?? ''];
-  if (net !== undefined) recordHostHeardElsewhere(context, net, now - report.agoMs);
+  if (net === undefined) return;
+  recordHostHeardByPeer(net, peer.node, now - report.agoMs);
+  recordHostHeardElsewhere(context, net, now - report.agoMs);
 }
 
 function handleNicReport(state: HealthState, peer: PeerState, bytes: Uint8Array): void {

@@ -12,6 +12,7 @@
  */
 import type { NicCounters, Ms } from '../../input.js';
 import type { NicState } from './nic-state.js';
+import { recordPacketSample } from './packet-rate.js';
 import type { HealthContextWithoutActions } from '../state.js';
 
 /** The longest counter update interval of any known NIC. A longer delay must have another cause. */
@@ -33,6 +34,8 @@ export function updateCounters({ state, now }: HealthContextWithoutActions, coun
     nic.rxPackets = read.rxPackets;
     nic.txPackets = read.txPackets;
     nic.rxLinkLocal = read.rxLinkLocal;
+    nic.packetSamples ??= [];
+    recordPacketSample(nic.packetSamples, { at: now, rx: read.rxPackets, tx: read.txPackets }, counterLagMs(nic));
   }
 }
 

@@ -47,9 +47,17 @@ export function rememberHosts(
   const macs = new Set(Object.values(state.macs));
   const hosts: KnownHosts['hosts'] = [];
   for (const host of [...neighbors, ...known.hosts]) {
+    if (host.mac === undefined) continue;
     if (hosts.length === HOSTS_MAX || macs.has(host.mac) || !isOtherHost(host.address)) continue;
     macs.add(host.mac);
     hosts.push(host);
+  }
+  // The host that was heard last is the most likely to answer, even if it has never talked to this node. It is not asked
+  // alone, because the silence of such a host proves nothing.
+  const { lastHeard } = known;
+  if (lastHeard !== undefined && hosts.length > 0) {
+    const index = hosts.findIndex(({ address }) => address === lastHeard);
+    hosts.unshift(index < 0 ? { address: lastHeard } : hosts.splice(index, 1)[0]!);
   }
   known.hosts = hosts;
 }
@@ -65,8 +73,9 @@ export function askKnownHosts({ env, now, out }: HealthContext, nic: NicState, k
   const observed = env.host[nic.nic];
   if (observed === undefined) return;
   for (let left = known.hosts.length; left > 0 && now >= known.askAt && admitRequest(nic, 'urgent', now); left--) {
-    const { address, mac } = known.hosts.shift()!;
-    known.hosts.push({ address, mac });
+    const host = known.hosts.shift()!;
+    known.hosts.push(host);
+    const { address, mac } = host;
     const sender = (): string =>
       ownSenderAddress(env, observed.addresses, address) ?? unownedSenderAddress(env, address);
     const bytes =

@@ -1,10 +1,11 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
 import type { Hold } from '../../base/avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
-import type { LagPort, Ms, Neighbour } from '../../input.js';
+import type { LagPort, Ms } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
 import type { LossEstimate } from '../poller/loss-estimate.js';
+import type { PacketSample } from './packet-rate.js';
 import type { PingTargetTracker } from '../targets/target-state.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
@@ -39,8 +40,10 @@ export interface PollReceptionFromSender extends LossEstimate {
 }
 
 export interface KnownHosts {
-  /** The hosts from the kernel's neighbor table, in the order in which they are asked next. */
-  hosts: Pick<Neighbour, 'address' | 'mac'>[];
+  /** The hosts, in the order in which they are asked next. Only those from the kernel's neighbor table have a `mac`. */
+  hosts: { address: string; mac?: string }[];
+  /** The address of the host that the NIC heard last. */
+  lastHeard?: string;
   /** The number of requests since the suspicion began. It is null until the table has been read for this suspicion. */
   asked: number | null;
   askAt: Ms;
@@ -90,6 +93,8 @@ export interface NicState {
   rxPackets: number;
   txPackets: number;
   rxLinkLocal: number;
+  /** The readings from which `packet-rate.ts` derives the rates, oldest first. */
+  packetSamples?: PacketSample[];
   /** The time of the last reading in which the receive counter had risen, not counting link-local multicast frames. */
   movedAt: Ms;
   /**
@@ -168,4 +173,6 @@ export interface NetState {
   multicasts?: Record<NicKey, { since: Ms; at: Ms }>;
   /** The end of the full polling that an operator has asked for. */
   testedUntil?: Ms;
+  /** When each peer last heard a host while it missed its polls, and since when the network looks split (`split-net.ts`). */
+  split?: { hostHeardAt: Record<string, Ms>; since: Ms | null };
 }

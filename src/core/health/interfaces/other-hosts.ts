@@ -4,6 +4,7 @@
  * the hosts that it knows do not answer it either (`known-hosts.ts`).
  */
 import type { Input, Ms } from '../../input.js';
+import type { HealthReason } from '../../status.js';
 import { isLinkLocal } from '../../wire/ip.js';
 import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { bridgedNetName } from '../poller/bridged.js';
@@ -27,10 +28,16 @@ function isAlone({ env, now }: HealthContextWithoutActions, nic: NicState): bool
   return missesPolls && nic.link === 'up' && !hasAnsweringPingTarget(env, nic, now);
 }
 
+/** Returns whether a verdict with that reason says that polls are missing, and that nothing shows whose fault it is. */
+export function isUnexplainedSilence(reason: HealthReason | undefined): boolean {
+  return reason === 'missed' || reason === 'isolated' || reason === 'unproven';
+}
+
 /** Nobody sends to a standby NIC, so its silence proves nothing. */
 function mayBeBlamed({ env }: HealthContextWithoutActions, { nic, verdict }: NicState): boolean {
-  const isUnexplained = verdict.reason === 'missed' || verdict.reason === 'isolated' || verdict.reason === 'unproven';
-  return isUnexplained && env.host[nic]?.addresses.some(({ local }) => !isLinkLocal(local)) === true;
+  return (
+    isUnexplainedSilence(verdict.reason) && env.host[nic]?.addresses.some(({ local }) => !isLinkLocal(local)) === true
+  );
 }
 
 /** Asks the driver for the senders of the NIC's frames, if they could decide anything. */
@@ -70,7 +77,10 @@ export function handleSampledSenders(context: HealthContext, senders: Record<str
   for (const name in state.nics) {
     const nic = state.nics[name]!;
     const net = state.nets[nic.net]!;
-    if (senders?.[name]?.length && isAlone(context, nic) && senders[name].some(otherHostFilter(context, net))) {
+    const sampled = senders?.[name];
+    const host = sampled?.length && isAlone(context, nic) ? sampled.find(otherHostFilter(context, net)) : undefined;
+    if (host !== undefined) {
+      if (nic.knownHosts) nic.knownHosts.lastHeard = host;
       nic.hostHeardAt = now;
       recordHostHeardElsewhere(context, net, now);
     }

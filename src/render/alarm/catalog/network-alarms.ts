@@ -1,4 +1,5 @@
 /** The catalog entries of the alarms about interfaces and addresses. */
+import { joinWithAnd } from '../../text/words.js';
 import { type AlarmEntries, advised } from '../entry.js';
 import {
   describeCablingError,
@@ -118,6 +119,22 @@ export const NETWORK_ALARMS = {
       'Check the cable, the transceiver and the autonegotiation settings at both ends; `baton links` shows the speeds. If you lowered the speed on purpose, restart batond.',
     page: 'docs/configuring/networks.md',
     text: describeSlowLink,
+  },
+  'net-split': {
+    title: 'Network split',
+    news: ['Network {net} is split', 'Network {net} no longer appears to be split'],
+    scope: 'cluster',
+    // The node that reports for the cluster may be on the side without the receivers.
+    selfReportMs: 30_000,
+    meaning:
+      'Nodes that used to hear each other on a client network now hear only other hosts there, and have confirmed that over another network. No ping target shows which side has the clients, so this does not cause a failover.',
+    effect: 'Only the clients on the side of the active node can reach its virtual IPs.',
+    danger: 'Only the clients on the side of the active node can reach its virtual IPs on this network.',
+    action:
+      'Check the uplinks, trunks and VLANs between the nodes, and ping a client from each node. If only a standby reaches the clients, run `baton package move PACKAGE --to NODE`. With a ping target among the clients of this network, baton does that automatically.',
+    page: 'docs/configuring/networks.md',
+    text: ({ net, nodes }) =>
+      `Network ${net} is split: ${joinWithAnd(nodes)} each hear other hosts there, but no longer each other. baton cannot tell which side has the clients`,
   },
   'no-way-out': {
     title: 'Default route lost',
