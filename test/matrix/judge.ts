@@ -34,7 +34,7 @@ export function nodesThatCanServe(site: Site, faults: readonly MatrixFault[]): s
 export function documentedOutage(site: Site, faults: readonly MatrixFault[]): string | null {
   if (has(faults, 'close-port') && has(faults, 'service-off')) return 'blocked heartbeats with a dead service';
   const ports = faults.filter((it) => 'nic' in it && it.nic !== 'hb0');
-  const silent = ports.filter(({ kind }) => kind !== 'cut');
+  const silent = ports.filter(({ kind }) => kind !== 'cut' && kind !== 'flap');
   const movesToUselessPort = site.standbyPorts !== undefined && ports.some((it) => 'nic' in it && it.node === 'alpha');
   // A gateway recognizes a LAN port that is dead in both directions, as long as its heartbeats have another way.
   const isUnproven = has(faults, 'close-port') || ports.length > 1 || silent.some(({ kind }) => kind !== 'drop both');

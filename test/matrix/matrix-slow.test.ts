@@ -1,5 +1,5 @@
 /**
- * Plays single and double faults at every site, and requires that the client is served whenever a node can serve it.
+ * Plays single and double faults, repairs and flapping links at every site, and requires that the client is served whenever a node can serve it.
  * `BATON_SEED` selects another sample, and `BATON_REPEAT` a larger one.
  */
 import { createHash } from 'node:crypto';
@@ -8,11 +8,25 @@ import { repetitions } from '../repetitions.js';
 import { SEED } from '../seed.js';
 import { documentedOutage, nodesThatCanServe } from './judge.js';
 import { playCase } from './play.js';
-import { describeFault, faultSequences, SITES } from './sites.js';
+import {
+  describeHistory,
+  faultSequences,
+  flappingHistories,
+  lastingFaults,
+  repairHistories,
+  SITES,
+  type History,
+} from './sites.js';
 
 /** In these cases, baton once acted on old or indirect evidence. They are part of every sample. */
 const REGRESSIONS: Record<string, string[]> = {
-  cable: ['close-port beta, cut alpha.eth0', 'close-port alpha, drop both alpha.eth0'],
+  cable: [
+    'close-port beta, cut alpha.eth0',
+    'close-port alpha, drop both alpha.eth0',
+    'drop both beta.eth0, drop both alpha.eth0, repair drop both beta.eth0',
+    'flap alpha.eth0',
+  ],
+  plain: ['drop out beta.eth0, power-off alpha, repair drop out beta.eth0', 'flap alpha.eth0'],
   standby: ['trunk, cut alpha.eth0'],
   'other-vlan': ['cut alpha.eth0', 'router-off, cut beta.eth0'],
   filtered: ['cut alpha.eth0, trunk'],
@@ -23,14 +37,22 @@ const REGRESSIONS: Record<string, string[]> = {
 const rank = (name: string): string => createHash('sha256').update(`${SEED} ${name}`).digest('hex');
 
 describe.each(Object.entries(SITES))('at the site %s', (siteName, site) => {
-  const cases = new Map(
-    faultSequences(site)
-      .filter((faults) => nodesThatCanServe(site, faults).length > 0 && documentedOutage(site, faults) === null)
-      .map((faults) => [faults.map(describeFault).join(', '), faults]),
-  );
-  const sample = [...cases.keys()].sort((a, b) => rank(siteName + a).localeCompare(rank(siteName + b)));
+  const mustServe = (history: History): boolean =>
+    nodesThatCanServe(site, lastingFaults(history)).length > 0 &&
+    documentedOutage(site, lastingFaults(history)) === null;
+  const sampleOf = (histories: History[], count: number): string[] =>
+    histories
+      .filter(mustServe)
+      .map(describeHistory)
+      .sort((a, b) => rank(siteName + a).localeCompare(rank(siteName + b)))
+      .slice(0, repetitions(count));
+  const lasting = faultSequences(site).map((faults) => ({ faults }));
+  // A repair matters most if no node could serve before it.
+  const endedOutages = repairHistories(site).filter(({ faults }) => nodesThatCanServe(site, faults).length === 0);
+  const changing = [...endedOutages, ...flappingHistories(site)];
+  const cases = new Map<string, History>([...lasting, ...changing].map((it) => [describeHistory(it), it]));
 
-  test.each([...new Set([...(REGRESSIONS[siteName] ?? []), ...sample.slice(0, repetitions(2))])])(
+  test.each([...new Set([...(REGRESSIONS[siteName] ?? []), ...sampleOf(lasting, 2), ...sampleOf(changing, 1)])])(
     'the client is served after: %s',
     async (name) => {
       const result = await playCase(site, cases.get(name)!);
@@ -46,5 +68,5 @@ test('the check notices an outage, such as the documented one with blocked heart
   ] as const;
   expect(nodesThatCanServe(SITES['plain']!, faults)).toEqual(['beta']);
   expect(documentedOutage(SITES['plain']!, faults)).not.toBeNull();
-  expect(await playCase(SITES['plain']!, faults)).toMatchObject({ isServed: false, holders: ['alpha'] });
+  expect(await playCase(SITES['plain']!, { faults })).toMatchObject({ isServed: false, holders: ['alpha'] });
 });

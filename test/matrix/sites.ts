@@ -32,12 +32,20 @@ export const SITES: Record<string, Site> = {
 export const VIRTUAL_IP = '10.77.0.100';
 export const SWITCHES: Record<NicName, string> = { eth0: 'left', eth1: 'right', hb0: 'heart', wan0: 'wan' };
 
-export type PortFault = 'cut' | 'drop both' | 'drop in' | 'drop out';
+export type PortFault = 'cut' | 'drop both' | 'drop in' | 'drop out' | 'flap';
 export type MatrixFault =
   | { kind: PortFault; node: string; nic: NicName }
   /** In a `power-cut`, all nodes lose their power, and only this one boots again. */
   | { kind: 'power-off' | 'power-cut' | 'service-off' | 'close-port'; node: string }
   | { kind: 'router-off' | 'trunk' | 'switch-off' | 'arbiter-off' };
+
+/** The faults happen in order. One of them may be repaired afterwards. */
+export interface History {
+  faults: readonly MatrixFault[];
+  repaired?: MatrixFault;
+}
+
+export const lastingFaults = ({ faults, repaired }: History): MatrixFault[] => faults.filter((it) => it !== repaired);
 
 export const nodesOf = ({ quorum }: Site): string[] => [
   'alpha',
@@ -47,9 +55,13 @@ export const nodesOf = ({ quorum }: Site): string[] => [
 export const isGateway = ({ nics }: Site): boolean => nics.includes('wan0');
 const hasTrunk = ({ nics, standbyPorts }: Site): boolean => nics.includes('eth1') && standbyPorts !== 'other-vlan';
 
-export function describeFault(fault: MatrixFault): string {
+function describeFault(fault: MatrixFault): string {
   if (!('node' in fault)) return fault.kind;
   return `${fault.kind} ${fault.node}${'nic' in fault ? `.${fault.nic}` : ''}`;
+}
+
+export function describeHistory({ faults, repaired }: History): string {
+  return [...faults.map(describeFault), ...(repaired ? [`repair ${describeFault(repaired)}`] : [])].join(', ');
 }
 
 const PORT_FAULTS: Record<NicName, PortFault[]> = {
@@ -91,6 +103,22 @@ export function faultSequences(site: Site): MatrixFault[][] {
   return [...faults.map((it) => [it]), ...pairs];
 }
 
+/** Returns each of those sequences with the repair of one fault. A power cut ends by itself, and restarts the services. */
+export function repairHistories(site: Site): History[] {
+  return faultSequences(site)
+    .filter((faults) => faults.every(({ kind }) => kind !== 'power-cut'))
+    .flatMap((faults) => faults.map((repaired) => ({ faults, repaired })));
+}
+
+/** Returns the histories in which a node's last link to the client keeps going down, too briefly for a timeout, and perhaps recovers. */
+export function flappingHistories(site: Site): History[] {
+  return nodesOf(site).flatMap((node): History[] => {
+    const flap: MatrixFault = { kind: 'flap', node, nic: 'eth0' };
+    const faults: MatrixFault[] = site.nics.includes('eth1') ? [{ kind: 'cut', node, nic: 'eth1' }, flap] : [flap];
+    return [{ faults }, { faults, repaired: flap }];
+  });
+}
+
 /** Returns the nodes that have no power after the faults. */
 export function poweredOff(site: Site, faults: readonly MatrixFault[]): string[] {
   return faults.reduce<string[]>((off, fault) => {
@@ -101,16 +129,23 @@ export function poweredOff(site: Site, faults: readonly MatrixFault[]): string[]
 
 const SECOND_FAULT_MS = 9000;
 const BETWEEN_FAULTS_MS = 5000;
-/** The client must be served again by this time, which is ten seconds after the last fault. */
-export const END_MS = 19_000;
+const REPAIR_MS = 19_000;
+/** A node that boots alone waits ten seconds for its peers. */
+const AFTER_REPAIR_MS = 13_000;
+
+/** Returns the time by which the client must be served again. Without a repair, that is ten seconds after the last fault. */
+export const endOf = ({ repaired }: History): number => REPAIR_MS + (repaired ? AFTER_REPAIR_MS : 0);
+
+function scenarioFault(fault: MatrixFault): string {
+  if (fault.kind === 'router-off') return 'client-off router';
+  const flap = ` 400ms 400ms ${Math.floor((REPAIR_MS - SECOND_FAULT_MS) / 800)}`;
+  const suffixes = { trunk: ' left-right', 'switch-off': ' right', 'service-off': ' vip', flap };
+  return describeFault(fault) + (suffixes[fault.kind as keyof typeof suffixes] ?? '');
+}
 
 function stepsFor(site: Site, fault: MatrixFault, earlier: readonly MatrixFault[], atMs: number): object[] {
   const step = (text: string): object => ({ at: `${atMs}ms`, fault: text });
-  if (fault.kind !== 'power-cut') {
-    const suffixes = { trunk: ' left-right', 'switch-off': ' right', 'service-off': ' vip' };
-    if (fault.kind === 'router-off') return [step('client-off router')];
-    return [step(describeFault(fault) + (suffixes[fault.kind as keyof typeof suffixes] ?? ''))];
-  }
+  if (fault.kind !== 'power-cut') return [step(scenarioFault(fault))];
   const running = nodesOf(site).filter((node) => !poweredOff(site, earlier).includes(node));
   return [
     ...running.map((node) => step(`power-off ${node}`)),
@@ -167,19 +202,24 @@ function clusterOf(site: Site): object {
 }
 
 /** Returns the text of the scenario that plays the faults five seconds apart, with the default timing. */
-export function scenarioText(site: Site, faults: readonly MatrixFault[]): string {
+export function scenarioText(site: Site, history: History): string {
+  const { faults, repaired } = history;
+  // Flapping ends by itself at the time of the repair.
+  const repair = repaired && repaired.kind !== 'flap' ? [{ at: `${REPAIR_MS}ms`, heal: scenarioFault(repaired) }] : [];
   const firstAtMs = SECOND_FAULT_MS - (faults.length - 1) * BETWEEN_FAULTS_MS;
   const before = [
     ...(site.standbyPorts === 'filtered' ? nodesOf(site).map((node) => `filter-addresses ${node}.eth1`) : []),
     ...(site.suppressesArp ? ['suppress-arp left', 'suppress-arp right'] : []),
   ];
   return JSON.stringify({
-    title: faults.map(describeFault).join(', then '),
+    title: describeHistory(history),
     always: { twoHolders: '1m', tcp: false },
     topology: topologyOf(site),
     cluster: clusterOf(site),
     before,
-    steps: faults.flatMap((it, i) => stepsFor(site, it, faults.slice(0, i), firstAtMs + i * BETWEEN_FAULTS_MS)),
-    until: `${END_MS}ms`,
+    steps: faults
+      .flatMap((it, i) => stepsFor(site, it, faults.slice(0, i), firstAtMs + i * BETWEEN_FAULTS_MS))
+      .concat(repair),
+    until: `${endOf(history)}ms`,
   });
 }

@@ -11,7 +11,7 @@ const ROUTER = 'client-off router';
 async function play(steps: readonly (string | number)[], netSettings: object = {}) {
   const lab = new SimulatorLab();
   onTestFinished(() => lab.destroy());
-  const file = JSON.parse(scenarioText(SITES['cable']!, [{ kind: 'router-off' }])) as {
+  const file = JSON.parse(scenarioText(SITES['cable']!, { faults: [{ kind: 'router-off' }] })) as {
     cluster: { nets: { lan: object } };
   };
   Object.assign(file.cluster.nets.lan, netSettings);
