@@ -93,13 +93,13 @@ const topology = z.strictObject({
   trunks: z.array(z.string().regex(/^[a-z0-9]+-[a-z0-9]+$/)).default([]),
   /** Maps each node's NICs to the switches that they are plugged into. */
   nodes: z.record(name, z.record(z.string(), name)),
-  /** Maps each node's bonds (active-backup, miimon 100) and teams to the NICs that are their ports. */
+  /** Maps each node's bonds (active-backup or LACP, miimon 100) and teams to the NICs that are their ports. */
   lags: z
     .record(
       name,
       z.record(
         z.string(),
-        z.strictObject({ ports: z.array(z.string()).min(1), kind: z.enum(['bond', 'team']).default('bond') }),
+        z.strictObject({ ports: z.array(z.string()).min(1), kind: z.enum(['bond', 'lacp', 'team']).default('bond') }),
       ),
     )
     .default({}),
@@ -175,7 +175,9 @@ const expectation = z.strictObject({
   /** Maps a NIC such as `alpha.eth0` to the health that status must report, such as `down carrier`. */
   health: z.record(z.string(), health).optional(),
   /** Maps a bond such as `alpha.bond0` to the port states that status must report. */
-  ports: z.record(z.string(), z.record(z.string(), z.enum(['active', 'backup', 'up', 'down']))).optional(),
+  ports: z
+    .record(z.string(), z.record(z.string(), z.enum(['active', 'backup', 'up', 'down', 'failed', 'untested'])))
+    .optional(),
   /** The exact number of times that a node must log an event after the step, such as `alpha switch-done: 1`. */
   events: z.record(z.string(), z.number().int()).optional(),
   /** The nodes whose routes must be the same as at the start, apart from their device. */

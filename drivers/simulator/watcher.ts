@@ -162,9 +162,13 @@ function cableOf(nic: Nic): Cable | null | undefined {
 
 function isVisibleToClients(host: Host, address: string): boolean {
   for (const nic of host.nics.values()) {
-    const { cable } = nic instanceof Macvlan ? nic.below : nic;
-    if (!isOn(host, nic, address) || !cable?.passes(0) || !cable.passes(1)) continue;
-    if (!cable.ends.some((end) => end instanceof Port && end.bridge.mute)) return true;
+    if (!isOn(host, nic, address)) continue;
+    const lower = nic instanceof Macvlan ? nic.below : nic;
+    const outlets = lower.lag?.ports.filter((port) => lower.lag!.isActive(port)) ?? [lower];
+    for (const { cable } of outlets) {
+      if (!cable?.passes(0) || !cable.passes(1)) continue;
+      if (!cable.ends.some((end) => end instanceof Port && end.bridge.mute)) return true;
+    }
   }
   return false;
 }

@@ -49,6 +49,8 @@ export interface Net {
   announceRate?: number;
   /** If this is false, baton takes a virtual IP for the first time even if another host answers for it. */
   probeBeforeClaim?: boolean;
+  /** What baton does with the ports of a bond. If absent, it is `watch`. */
+  bondPorts?: BondPortsMode;
   /** If this is false, no planned move is relayed or drained on this network. */
   relay?: boolean;
   /** The fraction of lost frames at which a path is lossy, the round trip at which it is slow, and whether loss moves nothing. */
@@ -377,3 +379,5 @@ export interface Cluster {
   /** The SHA-256 digest of the canonical configuration, in hex. */
   digest: string;
 }
+
+export type BondPortsMode = 'watch' | 'steer' | 'ignore';

@@ -93,6 +93,10 @@ nets:
     # probeBeforeClaim: Whether baton probes for a virtual IP before the cluster first takes it, and waits while another
     #   host answers. Set this to `false` if a router answers for the virtual IPs with proxy ARP. Default: `true`.
     probeBeforeClaim: true
+    # bondPorts: What baton does with the ports of a bond. `watch` tests each port and reports a bad one. `steer` also
+    #   changes the active port of an active-backup bond when no ping target answers through it. `ignore` tests the
+    #   bond only as a whole. Default: `watch`.
+    bondPorts: watch
     # relay: Whether the nodes forward clients' packets to each other during a planned move. Set this to `false` if the
     #   network learns IP addresses from data packets. `drain` then has no effect. Default: `true`.
     relay: true
@@ -116,7 +120,7 @@ nodes:
     # NETWORK.primary: The interface that has the addresses in normal operation.
     # NETWORK.standby: Interfaces that take over the addresses when the primary interface fails. One interface can be
     #   the standby for several networks on the same layer 2 segment. Free standbys are used first, and one standby
-    #   serves several networks if necessary. Such networks must have the same `failureDetection`, `upDelay`, `flapMax`
+    #   serves several networks if necessary. Such networks must have the same `bondPorts`, `failureDetection`, `upDelay`, `flapMax`
     #   and `flapWindow`.
     # NETWORK.address: The node's own (stationary) addresses, which move only between the node's interfaces. Heartbeats
     #   are sent to these addresses. If they are listed, a node that boots with a failed primary interface can configure

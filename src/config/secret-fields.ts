@@ -163,7 +163,7 @@ const PACKAGE_FIELDS: SecrecyRulesByField = {
 };
 
 const NET_FIELDS: SecrecyRulesByField = {
-  ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay'),
+  ...publicFields('heartbeat', 'targets', 'failureDetection', 'mac', 'autoSwitchBack', 'upDelay', 'bondPorts'),
   ...publicFields('flapMax', 'flapWindow', 'announceEvery', 'announceRate', 'probeBeforeClaim', 'relay', 'routed'),
   quality: publicFields('loss', 'latency', 'reportOnly'),
 };

@@ -3,6 +3,7 @@
  * performs the actions in order, and their results come back as inputs. There are no timer actions, because deadlines
  * are kept in the state.
  */
+import type { BondAction } from './io/bond-io.js';
 import type { Cause } from './reporting/cause.js';
 import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
@@ -238,6 +239,7 @@ export type Action =
    * after a pass, and reports its end with `services-vanished`.
    */
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms; watch?: true }
+  | BondAction
   | KeeperAction
   | WatchdogAction
   | ConfigFileAction

@@ -7,6 +7,7 @@
  * All inputs are plain data, so they can pass through `postMessage`, be written to the flight recorder as one JSON
  * line, and be read back.
  */
+import type { BondObservation, PortFrameInput } from './io/bond-io.js';
 import type { Cluster, PackageProgram } from '../config/cluster.js';
 import type { LinksReadInput } from './io/link-reading.js';
 import type { ArbiterAnswer } from './membership/arbiter/arbiter-record.js';
@@ -118,6 +119,8 @@ export interface Neighbour {
 export interface LagPort {
   nic: string;
   state: 'active' | 'backup' | 'up' | 'down';
+  /** Set for a port of an LACP bond that is not down, but does not carry traffic as a member of the active aggregate. */
+  isOutsideAggregate?: true;
 }
 
 /**
@@ -154,10 +157,12 @@ export interface NicObservation {
   groups: string[];
   settings: Record<string, string>;
   /**
-   * The ports of a bond or team, or of the bond or team beneath a VLAN, sorted by name. It is absent for every other
+   * The ports of a bond or team, or of the bond or team beneath a VLAN or a bridge, sorted by name. It is absent for every other
    * kind of NIC.
    */
   ports?: LagPort[];
+  /** The bond that has those ports. It is absent for a team. */
+  bond?: BondObservation;
   /** The names of the NIC's VLAN, macvlan and ipvlan children. They are reported to the operator but not moved. */
   children: string[];
 }
@@ -373,6 +378,7 @@ export type Input =
    * `hostDelayMs` is the time that a link probe has waited in the two daemons and their sockets.
    */
   | { kind: 'frame-received'; nic: string; bytes: Uint8Array; hostDelayMs?: Ms }
+  | PortFrameInput
   /** `id` is that of the `send-echo` action. Recordings of versions before 0.5.0 do not have it. */
   | { kind: 'echo-answered'; nic: string; target: string; id?: number }
   /**
@@ -496,7 +502,13 @@ export type MoveListenerInput =
  * later stages see just the resulting changes in health.
  */
 export function isNicTrafficInput({ kind }: Input): boolean {
-  return kind === 'frame-received' || kind === 'counters-read' || kind === 'links-read' || kind === 'echo-answered';
+  return (
+    kind === 'frame-received' ||
+    kind === 'port-frame-received' ||
+    kind === 'counters-read' ||
+    kind === 'links-read' ||
+    kind === 'echo-answered'
+  );
 }
 
 /** The routing protocol number that marks the routes that are resources of packages. */

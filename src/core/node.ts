@@ -286,6 +286,7 @@ export class Node {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
+    if (input.kind === 'port-frame-received') return true;
     if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched' || input.kind === 'clients-counted')
       return true;
     if (input.kind !== 'datagram-received' || env.mail.length > 0 || state.health.isRolledBack) return false;

@@ -1,4 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { BondPortStatus, BondStatus } from './reporting/bond-status.js';
 import type { HeartbeatCable } from './configured/heartbeat-cables.js';
 import type { Avoidance } from './base/avoidance.js';
 import type { DrainOutcome } from './io/relay.js';
@@ -7,7 +8,7 @@ import type { HealthReason, NicHealth } from './reporting/nic-health.js';
 import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
-import type { LagPort, Ms, ProgramRun } from './input.js';
+import type { Ms, ProgramRun } from './input.js';
 import type { Reason } from './reporting/reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
@@ -110,8 +111,9 @@ export interface NicStatus {
   hears: Record<string, Ms>;
   /** The NICs that report having received frames from this NIC, in the same form as `hears`. */
   heardBy: Record<string, Ms>;
-  /** The ports of a bond or team, or of the bond or team beneath a VLAN. */
-  ports?: LagPort[];
+  /** The ports of a bond or team, or of the bond or team beneath a VLAN or a bridge. */
+  ports?: BondPortStatus[];
+  bond?: BondStatus;
   /** The speed, error counters and switch port. It is absent in an older batond. */
   link?: LinkDetails;
   /** The time before which addresses do not return to this NIC, because it has lost frames or flapped. */

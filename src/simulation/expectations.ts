@@ -141,7 +141,12 @@ async function checkBondPorts(
 ): Promise<string[]> {
   const ports = (await lab.status(node))?.nics.find((candidate) => candidate.name === nic)?.ports ?? [];
   return Object.entries(wanted).flatMap(([name, state]) => {
-    const found = ports.find((port) => port.nic === name)?.state ?? 'missing from the status';
+    const port = ports.find(({ nic }) => nic === name);
+    if (state === 'failed' || state === 'untested')
+      return port?.health === state
+        ? []
+        : [`port ${name} of ${node}.${nic} is ${port?.health ?? 'not judged'}, expected ${state}`];
+    const found = port?.state ?? 'missing from the status';
     const fits = found === state || (found === 'up' && state !== 'down');
     return fits ? [] : [`port ${name} of ${node}.${nic} is ${found}, expected ${state}`];
   });

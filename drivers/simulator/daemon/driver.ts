@@ -33,6 +33,7 @@ import { SimulatedClientCounter } from '../kernel/client-counter.js';
 import { reportedNeighbourState } from '../kernel/neighbours.js';
 import type { Host } from '../host/host.js';
 import { observeOtherDefaultRoutes, observeSimulatedNic } from '../kernel/observation.js';
+import { performBondAction } from './bond-ports.js';
 import { performProbeAction, runCheck, type HandshakeWatch } from './probes.js';
 import type { Random } from '../random.js';
 import type { Errno } from '../kernel/routes.js';
@@ -287,6 +288,11 @@ export class SimulatorDriver implements Driver {
           this.#deliverSoon({ kind: 'neighbors-read', nic: action.nic, neighbors });
           break;
         }
+        case 'listen-on-ports':
+        case 'send-port-frame':
+        case 'set-active-port':
+          performBondAction(this.#options.host, action, (input) => this.#deliver(input));
+          break;
         case 'send-echo':
           this.#echo(action);
           break;
@@ -626,5 +632,5 @@ export class SimulatorDriver implements Driver {
 }
 
 function fromSocket(input: Input): boolean {
-  return ['frame-received', 'datagram-received', 'serial-received'].includes(input.kind);
+  return ['frame-received', 'port-frame-received', 'datagram-received', 'serial-received'].includes(input.kind);
 }

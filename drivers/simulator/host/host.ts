@@ -2,6 +2,7 @@
  * Simulates a host: its NICs and the kernel's handling of addresses, routes and neighbors. Like Linux, it answers for
  * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
+import { decodeEchoFrame, encodeEchoFrame } from '../../../src/core/wire/icmp-echo.js';
 import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import type { Ms } from '../../../src/core/input.js';
@@ -13,7 +14,7 @@ import { SimulatedKeeper } from './keeper.js';
 import { SimulatedBond } from '../kernel/lag.js';
 import { NeighbourTable } from '../kernel/neighbours.js';
 import { Macvlan } from '../kernel/macvlan.js';
-import { IFA_F, Nic } from '../kernel/nic.js';
+import { IFA_F, Nic, type LagKind } from '../kernel/nic.js';
 import type { Random } from '../random.js';
 import { Routes } from '../kernel/routes.js';
 import { SimulatedCheckedServices } from './services.js';
@@ -154,10 +155,15 @@ export class Host {
   }
 
   /** Creates a bond whose ports are connected to the given cable ends, and sets it up. */
-  bond(name: string, mac: string, ends: Readonly<Record<string, CableEnd & { cable: Cable | undefined }>>): Nic {
+  bond(
+    name: string,
+    mac: string,
+    ends: Readonly<Record<string, CableEnd & { cable: Cable | undefined }>>,
+    kind: LagKind,
+  ): Nic {
     const nic = new Nic(this, name, this.#nextIfindex++, mac, false);
     this.nics.set(name, nic);
-    nic.lag = new SimulatedBond(nic, Object.keys(ends));
+    nic.lag = new SimulatedBond(nic, Object.keys(ends), kind);
     for (const port of nic.lag.ports) {
       const end = ends[port.name]!;
       port.cable = new Cable(this.sim, `${this.name}.${port.name}`, port, end);
@@ -297,7 +303,15 @@ export class Host {
       return;
     }
     this.neighbours.receive(nic, frame);
+    this.#answerRawPing(nic, frame);
     this.onFrame(nic.name, frame.bytes);
+  }
+
+  /** A daemon builds the pings of single LACP members itself, so they arrive as bytes. */
+  #answerRawPing(nic: Nic, { bytes }: Frame): void {
+    const echo = decodeEchoFrame(bytes);
+    if (echo?.type !== 'request' || !this.owns(echo.to.address)) return;
+    nic.transmitBytes(encodeEchoFrame({ ...echo, type: 'reply', from: echo.to, to: echo.from }));
   }
 
   /**

@@ -1,14 +1,15 @@
 /**
- * Simulates a bond in active-backup mode, or an equivalent team: one port carries all traffic. The bond checks the
- * ports' carriers every `miimon`, fails over when the active port has none, and then announces its MAC
- * (Documentation/networking/bonding.rst: miimon, num_grat_arp).
+ * Simulates a bond, or an equivalent team. It checks the ports' carriers every `miimon`. In active-backup mode, one port carries all
+ * traffic, and the bond announces its MAC when that port changes (Documentation/networking/bonding.rst: miimon, num_grat_arp).
+ * With LACP, a hash chooses among the ports that have a carrier.
  */
 import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
 import type { LagPort, Ms } from '../../../src/core/input.js';
+import { chooseMember } from '../network/aggregate.js';
 import type { Cable, CableEnd } from '../network/cable.js';
-import { IFA_F, type Nic } from './nic.js';
-import type { Frame } from '../wire.js';
+import { IFA_F, type LagKind, type Nic } from './nic.js';
+import { CABLE_DELAY_MS, type Frame } from '../wire.js';
 
 const MIIMON_MS: Ms = 100;
 
@@ -17,6 +18,8 @@ export class BondPort implements CableEnd {
   readonly name: string;
   cable: Cable | undefined;
   carrier = false;
+  /** The daemon's packet socket on this port. */
+  listener: ((bytes: Uint8Array) => void) | null = null;
 
   constructor(lag: SimulatedBond, name: string) {
     this.lag = lag;
@@ -34,29 +37,50 @@ export class BondPort implements CableEnd {
 
   /** Passes a frame to the bond if this port is active. A backup port discards what it receives. */
   receive(frame: Frame, hops: number): void {
-    if (this.lag.active === this) this.lag.nic.receive(frame, hops);
+    if (this.listener && frame.bytes.length > 0)
+      this.lag.nic.host.sim.clock.after(hops * CABLE_DELAY_MS, () => this.listener?.(frame.bytes));
+    if (this.lag.isActive(this)) this.lag.nic.receive(frame, hops);
   }
 }
 
 export class SimulatedBond {
   readonly nic: Nic;
   readonly ports: readonly BondPort[];
+  readonly kind: LagKind;
   #active: BondPort | null = null;
 
-  constructor(nic: Nic, ports: readonly string[]) {
+  constructor(nic: Nic, ports: readonly string[], kind: LagKind) {
+    this.kind = kind;
     this.nic = nic;
     this.ports = ports.map((name) => new BondPort(this, name));
   }
 
-  get active(): BondPort | null {
-    return this.#active;
+  isActive(port: BondPort): boolean {
+    return this.kind === 'lacp' ? port.carrier : port === this.#active;
+  }
+
+  outletFor(frame: Frame): BondPort | undefined {
+    return chooseMember(
+      this.ports.filter((port) => this.isActive(port)),
+      frame,
+    );
+  }
+
+  /** Sets `active_slave`. The kernel refuses a port without a carrier. */
+  activate(name: string): void {
+    const port = this.ports.find((it) => it.name === name);
+    if (!port?.carrier || this.isActive(port)) return;
+    this.#active = port;
+    this.#announce();
+    this.nic.host.sim.changed();
+    this.nic.host.notifyChanged(this.nic.name);
   }
 
   observed(): LagPort[] {
     return this.ports
       .map((port): LagPort => {
         if (!port.carrier) return { nic: port.name, state: 'down' };
-        return { nic: port.name, state: port === this.#active ? 'active' : 'backup' };
+        return { nic: port.name, state: this.isActive(port) ? 'active' : 'backup' };
       })
       .sort((a, b) => (a.nic < b.nic ? -1 : 1));
   }

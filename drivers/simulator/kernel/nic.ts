@@ -40,12 +40,19 @@ interface UpperNic {
 interface BondPort extends CableEnd {
   readonly name: string;
   cable: Cable | undefined;
+  listener: ((bytes: Uint8Array) => void) | null;
 }
+
+/** A plain `bond` is in active-backup mode. */
+export type LagKind = 'bond' | 'lacp' | 'team';
 
 /** The ports of a bond interface, as lag.ts implements them. */
 interface Bond {
   readonly ports: readonly BondPort[];
-  readonly active: BondPort | null;
+  readonly kind: LagKind;
+  isActive(port: BondPort): boolean;
+  outletFor(frame: Frame): BondPort | undefined;
+  activate(port: string): void;
   observed(): LagPort[];
   updateCarrier(): void;
 }
@@ -165,7 +172,7 @@ export class Nic implements CableEnd {
   }
 
   transmit(frame: Frame): void {
-    const outlet = this.lag === undefined ? this : this.lag.active;
+    const outlet = this.lag === undefined ? this : this.lag.outletFor(frame);
     if (!this.#admin || !this.#carrier || !outlet?.cable || this.#isTooLong(frame)) return;
     this.tx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'tx' });

@@ -30,7 +30,7 @@ export function observeSimulatedNic(host: Host, nic: Nic): NicObservation {
     neighbours: neighboursOf(host, nic),
     groups: [...new Set([...nic.groups.programs, ...nic.groups.daemon])],
     settings: settingsOf(host, nic.name),
-    ...(nic.lag === undefined ? {} : { ports: nic.lag.observed() }),
+    ...lagOf(nic),
     children: nic.macvlans.map(({ name }) => name).sort(),
   };
 }
@@ -43,6 +43,13 @@ export function observeOtherDefaultRoutes(host: Host, watched: readonly string[]
     return routes.length > 0 && !routes.some((route) => watched.some((nic) => leavesBy(route, nic)));
   });
   return { otherDefaultRoutes };
+}
+
+function lagOf({ name, lag }: Nic): Pick<NicObservation, 'ports' | 'bond'> {
+  if (lag === undefined) return {};
+  if (lag.kind === 'team') return { ports: lag.observed() };
+  const mode = lag.kind === 'lacp' ? 'lacp' : 'active-backup';
+  return { ports: lag.observed(), bond: { name, mode, hasArpMonitor: false } };
 }
 
 function kindOf(nic: Nic): { kind?: string; below?: string } {

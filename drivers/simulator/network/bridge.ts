@@ -3,9 +3,10 @@
  * arrives on another port, the port loses its carrier, or the entry ages out.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
+import { ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
 import { ETCD_PORT } from '../arbiter/arbiter.js';
+import { chooseMember } from './aggregate.js';
 import type { ArpSuppression } from './arp-suppression.js';
 import { Cable, type CableEnd } from './cable.js';
 import type { Frame, SimulationEnvironment } from '../wire.js';
@@ -15,6 +16,8 @@ const AGEING_MS: Ms = 300_000;
 /** Addresses 01:80:c2:00:00:00 to 0f are never forwarded (IEEE 802.1Q, 8.6.3). */
 const LINK_LOCAL_GROUP = '01:80:c2:00:00:0';
 
+const POLL_TYPES = [ETHERTYPE_POLL, ETHERTYPE_MEMBER_POLL];
+
 const RECORDED_MAX = 50_000;
 const REPLAY_EVERY_MS: Ms = 0.02;
 
@@ -23,6 +26,8 @@ export class Bridge {
   readonly ports: Port[] = [];
   /** Injected fault: the switch answers flooded ARP requests and neighbor solicitations itself. */
   suppression: ArpSuppression<Port> | null = null;
+  /** Injected fault: the switch drops baton's own EtherTypes. */
+  filtersPolls = false;
   readonly #sim: SimulationEnvironment;
   readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
   #powered = true;
@@ -94,9 +99,20 @@ export class Bridge {
     const reply = this.suppression?.answer(port, frame);
     if (reply) return port.cable?.send(port, reply, hops);
     const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
-    if (known === port) return;
-    if (known) known.cable?.send(known, frame, hops);
-    else for (const other of this.ports) if (other !== port) other.cable?.send(other, frame, hops);
+    if (known === port || (this.filtersPolls && POLL_TYPES.includes(frame.etherType))) return;
+    if (known?.aggregate) return this.#sendToAggregate(known.aggregate, frame, hops);
+    if (known) return known.cable?.send(known, frame, hops);
+    for (const other of this.ports) {
+      if (other === port) continue;
+      if (other.aggregate === null) other.cable?.send(other, frame, hops);
+      else if (other === other.aggregate[0]) this.#sendToAggregate(other.aggregate, frame, hops);
+    }
+  }
+
+  #sendToAggregate(aggregate: readonly Port[], frame: Frame, hops: number): void {
+    const linked = aggregate.filter(({ cable }) => cable?.carrier);
+    const member = chooseMember(linked, frame);
+    member?.cable?.send(member, frame, hops);
   }
 
   /** Removes the port's entries from the MAC table, as Linux does when a port loses its carrier. */
@@ -127,6 +143,8 @@ function isReplayableFrame({ datagram, etherType }: Frame): boolean {
 export class Port implements CableEnd {
   readonly bridge: Bridge;
   cable: Cable | undefined;
+  /** The members of this port's LACP aggregate. The first stands for them all in the MAC table. */
+  aggregate: readonly Port[] | null = null;
 
   constructor(bridge: Bridge) {
     this.bridge = bridge;
@@ -141,7 +159,7 @@ export class Port implements CableEnd {
   }
 
   receive(frame: Frame, hops: number): void {
-    this.bridge.forward(this, frame, hops);
+    this.bridge.forward(this.aggregate?.[0] ?? this, frame, hops);
   }
 }
 

@@ -106,7 +106,8 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   const ports = Object.values(own).flatMap((lag) => lag.ports);
   for (const [i, [lag, made]] of Object.entries(own).entries()) {
     const ends = made.ports.map((nic) => [nic, portOf(network, host, nic, nodes[name]![nic]!)] as const);
-    host.bond(lag, `02:ba:70:02:${hex(n + 1)}:${hex(i)}`, Object.fromEntries(ends));
+    host.bond(lag, `02:ba:70:02:${hex(n + 1)}:${hex(i)}`, Object.fromEntries(ends), made.kind);
+    if (made.kind === 'lacp') for (const [, port] of ends) port.aggregate = ends.map(([, member]) => member);
   }
   for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries()) {
     if (!ports.includes(nic)) plug(network, host, nic, to, `02:ba:70:00:${hex(n + 1)}:${hex(i)}`, cards === 'physical');

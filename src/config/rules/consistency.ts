@@ -75,8 +75,9 @@ function checkNodeNics(node: ClusterNode): ConfigFinding[] {
  * The network settings that NIC monitoring applies to a NIC as a whole. Networks that share a NIC must therefore have
  * equal values for them.
  */
-const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs', 'quality'] as const;
+const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs', 'quality', 'bondPorts'] as const;
 const CONFIG_KEYS = {
+  bondPorts: 'bondPorts',
   failureDetection: 'failureDetection',
   upDelayMs: 'upDelay',
   flapMax: 'flapMax',

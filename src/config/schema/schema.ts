@@ -41,6 +41,7 @@ const net = z.preprocess(
     announceEvery: field.durationOfAtLeastOneSecond.default(30_000),
     announceRate: integerInRange(1, 100_000).optional(),
     probeBeforeClaim: booleanValue.optional(),
+    bondPorts: choice('watch', 'steer', 'ignore').optional(),
     relay: booleanValue.optional(),
     quality: mapping({
       loss: field.lossThreshold.optional(),

@@ -25,6 +25,7 @@ import type { PollFrame } from '../wire/poll-content.js';
 import { readMac } from '../wire/mac.js';
 import type { Input, Ms } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
+import { applyConfigToBonds, handlePortFrame, updateBond } from './bonds/bond.js';
 import { handleDatagram, handleSerialFrame } from './sessions/admission.js';
 import { recordPollFromOtherNetwork } from './poller/cabling.js';
 import {
@@ -172,6 +173,7 @@ export function handleInput(context: HealthContext, input: Input): void {
   const { env, state, now } = context;
   switch (input.kind) {
     case 'file-taken':
+      applyConfigToBonds(context);
       pathsChanged(context);
       return;
     case 'host-observed':
@@ -205,6 +207,9 @@ export function handleInput(context: HealthContext, input: Input): void {
       return;
     case 'frame-received':
       handleFrame(context, input);
+      return;
+    case 'port-frame-received':
+      handlePortFrame(context, input);
       return;
     case 'datagram-received':
       handleDatagram(context, input);
@@ -295,6 +300,7 @@ function handleObservation(context: HealthContext, name: string): void {
   if (nic === undefined) return isMacvlanName(name) ? undefined : countDroppedInput(state, 'unknown-nic');
   updateSharedLinkDetails(context, name);
   logPortChanges(state, nic, env.host[name]?.ports, now, out);
+  updateBond(context, nic);
   if (applyLinkObservation(nic, env.host[name], now)) linkChanged(context, nic);
   else updateStandbyNicReadiness(context, state.nets[nic.net]!);
 }

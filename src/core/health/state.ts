@@ -156,6 +156,8 @@ export interface HealthState {
   startedAt: Ms;
   /** What this node's poll frames say about it. It is set only with `quorum: none`. */
   presence?: NodePresence;
+  /** The ports of bonds on which the driver listens, by NIC. */
+  listeningPorts?: Record<string, string[]>;
   /** The end of this daemon's latest stall. It is absent before the first. */
   resumedAt?: Ms;
   senders: Record<NicKey, PollSenderState>;

@@ -1,4 +1,5 @@
 /** Builds the health stage's part of the node status. */
+import { bondStatus } from './bonds/bond.js';
 import { failbackHeldUntil } from './interfaces/verdict.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
@@ -164,7 +165,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
     ...(isProbablyCutOff(context, nic) && { isProbablyCutOff: true }),
     hears: Object.fromEntries(hears) as Record<string, Ms>,
     heardBy: Object.fromEntries(heardBy) as Record<string, Ms>,
-    ...(nic.ports === null ? {} : { ports: nic.ports }),
+    ...bondStatus(env, nic),
     ...(link && { link: describeLink(link, true) }),
     targets: targetsStatus(context, nic),
     ...(nic.role === 'standby'

@@ -7,6 +7,7 @@ import { hasConfiguredNic, configuredNicNames } from '../health/interfaces/nic-i
 import { type Input, type Ms, isNicTrafficInput } from '../input.js';
 import type { NodeEnvironment } from '../environment.js';
 import { logEvent } from './alarms.js';
+import { announceAfterPortChange } from './announce/active-port.js';
 import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
 import type { TakeoverContext } from './context.js';
 import { parseOwnedResources, parseSavedNicFailoverState } from './daemon-run/earlier-run.js';
@@ -149,6 +150,7 @@ function applyInput(context: TakeoverContext, input: Input): void {
     case 'counters-read':
     case 'links-read':
     case 'neighbors-read':
+    case 'port-frame-received':
     case 'receive-overflowed':
     case 'echo-answered':
     case 'stalled':
@@ -220,6 +222,7 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
   const { env, state, now } = context;
   const looked = [...nics.map((observed) => observed.nic), ...missing];
   for (const nic of looked) state.seenAt[nic] = now;
+  for (const observed of nics) announceAfterPortChange(context, observed);
   if (state.ready) for (const nic of missing) state.ledger = withoutNicResources(state.ledger, nic);
   for (const own of env.self.nets) {
     const net = state.nets[own.net];

@@ -177,6 +177,7 @@ function mayBeIgnored(env: NodeEnvironment, state: TakeoverState, input: Input):
     case 'counters-read':
     case 'links-read':
     case 'neighbors-read':
+    case 'port-frame-received':
     case 'echo-answered':
     case 'woke':
     case 'persisted':

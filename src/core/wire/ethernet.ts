@@ -6,6 +6,8 @@ export const ETHERTYPE_ARP = 0x0806;
 export const ETHERTYPE_IPV6 = 0x86dd;
 /** The EtherType of baton's poll frames, which is Local Experimental EtherType 1 (IEEE 802-2014, 9.2.3). */
 export const ETHERTYPE_POLL = 0x88b5;
+/** The second EtherType for local experiments. */
+export const ETHERTYPE_MEMBER_POLL = 0x88b6;
 
 export const ETHERNET_HEADER_LENGTH = 14;
 /** The smallest EtherType. A smaller value in that field is a length, not a type. */

@@ -7,12 +7,11 @@
  *
  *   Ethernet 14 · IP 20 or 40 · ICMP 8 · token 12 · arrival 1 · padding
  */
-import { checksum, checksumV6 } from './checksum.js';
-import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
-import { ipBytes, ipFamily, parseIp } from './ip.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
+import { ECHO_LAYOUT, encodeEchoFrame, ICMP_HEADER_BYTES } from './icmp-echo.js';
+import { formatIp, ipBytes, ipFamily, parseIp } from './ip.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import { parseMac } from './mac.js';
-import { putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 
 /**
@@ -20,8 +19,8 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
  * (RFC 7600) and an address in the IPv6 discard prefix (RFC 6666).
  */
 export const PATH_TEST_IP = {
-  4: { etherType: ETHERTYPE_IPV4, headerBytes: 20, sourceAt: 12, source: ipBytes('192.0.0.8') },
-  6: { etherType: ETHERTYPE_IPV6, headerBytes: 40, sourceAt: 8, source: ipBytes('100::8') },
+  4: { ...ECHO_LAYOUT[4], source: ipBytes('192.0.0.8') },
+  6: { ...ECHO_LAYOUT[6], source: ipBytes('100::8') },
 } as const;
 
 /** The length of a frame's beginning, which contains everything but the padding. It is also that of a small packet. */
@@ -29,12 +28,7 @@ export const PATH_TEST_HEAD_BYTES = 80;
 /** The largest packet that the drivers can send. */
 export const PATH_TEST_MAX_BYTES = 9216;
 
-const ICMP_HEADER_BYTES = 8;
 const TOKEN_BYTES = 12;
-const HOP_LIMIT = 64;
-const DONT_FRAGMENT = 0x40;
-const ICMP = { protocol: 1, echoReply: 0 };
-const ICMPV6 = { protocol: 58, echoReply: 129 };
 
 /** The largest kind of test frame that has arrived. */
 export const ARRIVAL = { none: 0, small: 1, full: 2 } as const;
@@ -53,24 +47,13 @@ export interface PathTestFrame {
 
 /** Builds a frame whose IP packet is `length` bytes long. */
 export function encodePathTestFrame(from: string, to: PathEndpoint, length: number, test: PathTestFrame): Uint8Array {
-  const family = ipFamily(to.address);
-  const { etherType, headerBytes, sourceAt, source } = PATH_TEST_IP[family];
-  const destination = ipBytes(to.address);
-  const packet = new Uint8Array(length);
-  const icmp = packet.subarray(headerBytes);
-  packet.set([...source, ...destination], sourceAt);
-  icmp.set([...test.token.match(/../g)!.map((digits) => parseInt(digits, 16)), test.arrival], ICMP_HEADER_BYTES);
-  if (family === 4) {
-    packet.set([0x45, 0, length >> 8, length & 0xff, 0, 0, DONT_FRAGMENT, 0, HOP_LIMIT, ICMP.protocol]);
-    putNumber(packet, 10, checksum(packet.subarray(0, headerBytes)), 2);
-    icmp[0] = ICMP.echoReply;
-    putNumber(icmp, 2, checksum(icmp), 2);
-  } else {
-    packet.set([0x60, 0, 0, 0, icmp.length >> 8, icmp.length & 0xff, ICMPV6.protocol, HOP_LIMIT]);
-    icmp[0] = ICMPV6.echoReply;
-    putNumber(icmp, 2, checksumV6(source, destination, ICMPV6.protocol, icmp), 2);
-  }
-  return encodeEthernet({ destination: to.mac, source: from, etherType, payload: packet });
+  const { headerBytes, source } = PATH_TEST_IP[ipFamily(to.address)];
+  const data = new Uint8Array(length - headerBytes - ICMP_HEADER_BYTES);
+  data.set([...test.token.match(/../g)!.map((digits) => parseInt(digits, 16)), test.arrival]);
+  return encodeEchoFrame(
+    { type: 'reply', from: { mac: from, address: formatIp(source) }, to, id: 0, sequence: 0 },
+    data,
+  );
 }
 
 /** Decodes a test frame, whose padding may be cut off. Returns null for any other frame. */

@@ -19,7 +19,7 @@
  * is its i-th session. Padding follows the HMAC and carries no data.
  */
 import type { KeyId, HmacFunction } from './crypto.js';
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from './ethernet.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from './ethernet.js';
 import { FieldReader, FieldWriter } from './fields.js';
 import { keyHintByte, KEY_ID_LENGTH } from './key-report.js';
 import { allocateFromSlab } from './octet.js';
@@ -38,6 +38,7 @@ import { selectSessionsForFrame } from './poll-rotation.js';
  */
 export const POLL_MULTICAST_MAC = '03:62:61:74:6f:6e';
 export const POLL_VERSION = 1;
+export const MEMBER_POLL_VERSION = 3;
 export const POLL_LENGTH_MAX = 1400;
 export const POLL_HMAC_LENGTH = 16;
 
@@ -121,7 +122,11 @@ export function encodePoll(
   return sealFrame(writer, seal, key);
 }
 
-/** Writes the first 24 bytes, which poll frames and link probes share. */
+function etherTypeOf(version: number): number {
+  return version === MEMBER_POLL_VERSION ? ETHERTYPE_MEMBER_POLL : ETHERTYPE_POLL;
+}
+
+/** Writes the first 24 bytes, which poll frames, member polls and link probes share. */
 export function beginFrame(
   version: number,
   cluster: string,
@@ -132,7 +137,7 @@ export function beginFrame(
   const writer = new FieldWriter(POLL_LENGTH_MAX - POLL_HMAC_LENGTH);
   writer.hex(destination, 6, 3);
   writer.hex(source, 6, 3);
-  writer.number(ETHERTYPE_POLL, 2);
+  writer.number(etherTypeOf(version), 2);
   writer.number(version, 1);
   writer.number(0, 2);
   writer.number(keyHintByte(key), 1);
@@ -208,7 +213,7 @@ export function authenticateFrame(
 ): { key: KeyId; end: number } | PollDropReason {
   if (bytes.length < LENGTH_MIN) return 'poll-short';
   const word = (at: number): number => (bytes[at]! << 8) | bytes[at + 1]!;
-  if (word(12) !== ETHERTYPE_POLL) return 'poll-type';
+  if (word(12) !== etherTypeOf(version)) return 'poll-type';
   if (bytes[14] !== version) return 'poll-version';
   const end = ETHERNET_HEADER_LENGTH + word(18) - POLL_HMAC_LENGTH;
   if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN)

@@ -42,6 +42,9 @@ export function suppressActionsInShadowMode(
       case 'exit':
         return [action];
       case 'send-frame':
+      case 'listen-on-ports':
+      case 'send-port-frame':
+      case 'set-active-port':
       case 'receive-path-tests':
       case 'sample-senders':
       case 'send-echo':

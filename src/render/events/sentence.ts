@@ -56,6 +56,8 @@ const INTERFACES = {
       ? `Standby interface ${nic} (network ${net}) is ready for failover`
       : `Standby interface ${nic} (network ${net}) is not ready for failover${detail(fact('why'))}`,
   port: ({ nic, cause, from, to }) => `Port ${cause} of ${nic} changed from ${from} to ${to}`,
+  'port-health': ({ nic, from, to, fact }) => `Port ${fact('port')} of ${nic} changed from ${from} to ${to}`,
+  'port-steered': ({ to, fact, because }) => `Making ${to} the active port of ${fact('bond')}${because}`,
   'switch-started': ({ net, from, to, because }) =>
     `Moving the addresses of network ${net} from ${from} to ${to}${because}`,
   'switch-done': ({ net, from, to, fact }) =>

@@ -1,7 +1,4 @@
-/**
- * Logs state changes of the ports of a bond or team. They affect no decision, because the bond is up as long as one
- * port works.
- */
+/** Logs the changes that the kernel reports for the ports of a bond or team. `bonds/` tests those ports. */
 import type { Cause } from '../../reporting/cause.js';
 import type { Action } from '../../action.js';
 import type { LagPort, Ms } from '../../input.js';

@@ -70,7 +70,11 @@ function findNewEvidence(context: HealthContextWithoutActions, net: NetState, ni
 }
 
 /** A NIC that cannot send does not notice its own repair, so this depends on what the other NICs report. */
-function exchangesPolls({ env, state, now }: HealthContextWithoutActions, net: NetState, nic: NicState): boolean {
+export function exchangesPolls(
+  { env, state, now }: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+): boolean {
   const after = Math.max(nic.verdict.since, now - 2 * (env.cluster.timing.pollMs + pollGraceMs(env)));
   if (nic.heardAnyAt <= after) return false;
   return (

@@ -6,6 +6,7 @@ import type { Cause } from '../../reporting/cause.js';
 import type { Net } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';
+import { steerBond } from '../bonds/steering.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
 import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
@@ -14,7 +15,7 @@ import { hasSignOfRepair } from './new-evidence.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import type { NetState, NicKey, NicState } from './nic-state.js';
+import { isBonded, type NetState, type NicKey, type NicState } from './nic-state.js';
 import {
   hasAnsweringPingTarget,
   isAwaitingFirstTargetReply,
@@ -82,6 +83,11 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
       evidence.target === 'undecided' && (isAwaitingFirstTargetReply(nic, now) || isAwaitingTargetRequests(nic, now));
     const reachability = summarizeReachability(evidence);
     const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
+    const isFailing = FAILURE_FINDINGS.includes(finding);
+    if (isBonded(nic) && steerBond(context, net, nic, { isFailing }) === 'on-trial') {
+      isUnsettled = true;
+      continue;
+    }
     // Silence alone never clears a verdict: the witnesses of a failure may have failed too.
     if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic))
       continue;

@@ -1,4 +1,5 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
+import type { BondState } from '../bonds/state.js';
 import type { Hold } from '../../base/avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
 import type { LagPort, Ms } from '../../input.js';
@@ -120,6 +121,14 @@ export interface NicState {
   linkAt?: Ms;
   /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */
   ports: LagPort[] | null;
+  /** The tests of those ports. It is absent for a team, and with `bondPorts: ignore`. */
+  bond?: BondState;
+}
+
+export type BondedNic = NicState & { bond: BondState };
+
+export function isBonded(nic: NicState): nic is BondedNic {
+  return nic.bond !== undefined;
 }
 
 /** The latest connectivity report from a NIC of another node. */

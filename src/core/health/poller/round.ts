@@ -5,6 +5,7 @@
  *   full:  one poll each `poll`/4, with an evaluation of the window halfway between polls, until no node suspects a fault
  */
 import type { Ms } from '../../input.js';
+import { testBondPorts } from '../bonds/bond.js';
 import { bridgedNetConfig } from './bridged.js';
 import { updateCablingAlarms } from './cabling.js';
 import { expirePeerReports } from './connectivity.js';
@@ -91,6 +92,7 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
     return;
   }
   expireDelaysAndHolds(context, net);
+  testBondPorts(context, net);
   if (!routed) reopenContradictedVerdicts(context, net);
 }
 
@@ -137,6 +139,7 @@ function wakeFull(context: HealthContext, net: NetState): void {
   net.checkDueAt = now + fullMs / 2;
   sendFullPolls(context, net);
   expireDelaysAndHolds(context, net);
+  testBondPorts(context, net);
 }
 
 /**

@@ -18,7 +18,7 @@ const IFA_F_TENTATIVE = 0x40;
 const PREFIX_LENGTH_MAX = 30;
 
 /** Returns the NIC's own link-local address. A request from a virtual IP would attract its clients. */
-function linkLocalOf(cluster: Cluster, observed: NicObservation): string | undefined {
+export function linkLocalOf(cluster: Cluster, observed: NicObservation): string | undefined {
   return observed.addresses.find(
     ({ local, flags }) => isLinkLocal(local) && !virtualIps(cluster).has(local) && (flags & IFA_F_TENTATIVE) === 0,
   )?.local;

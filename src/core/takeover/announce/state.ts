@@ -26,6 +26,8 @@ export interface AnnouncementBurst {
 /** The bursts in progress, keyed by network and address. An address is announced from only one NIC at a time. */
 export type AnnouncementBursts = Record<string, AnnouncementBurst>;
 export interface AnnouncerState {
+  /** The last active port of each NIC that is on an active-backup bond. */
+  activePorts?: Record<string, string>;
   /** The time of the last request of the reachability stage that has been followed. */
   repeatedAt?: Ms;
   bursts: AnnouncementBursts;

@@ -1,0 +1,142 @@
+/**
+ * Judges the ports of an active-backup bond. The network floods this node's polls, so a backup port that receives them is
+ * connected to the same network as the active one. A backup port never sends, because the switches would learn the bond's MAC
+ * address there. One that only cannot send is therefore not noticed.
+ */
+import type { Ms } from '../../input.js';
+import type { PortVerdict } from '../../reporting/bond-status.js';
+import { ETHERTYPE_POLL, readEtherType } from '../../wire/ethernet.js';
+import { decodePoll, POLL_VERSION } from '../../wire/poll.js';
+import { exchangesPolls } from '../interfaces/new-evidence.js';
+import type { BondedNic, NetState, NicState } from '../interfaces/nic-state.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import { missedFramesThreshold, worstRecordedFrameLossRate } from '../poller/window.js';
+import { acceptedKeys } from '../sessions/keys.js';
+import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { hasAnsweringPingTarget } from '../targets/target.js';
+import { applyPortFinding } from './port-verdict.js';
+import { portsInRole, type BackupReception, type PortState } from './state.js';
+
+/** The time within which two events count as simultaneous, and for which a poll counts as recent. */
+export function portWindowMs({ env }: HealthContextWithoutActions): Ms {
+  return (env.cluster.timing.pollMisses + 1) * env.cluster.timing.pollMs;
+}
+
+function receptionOf(port: PortState): BackupReception {
+  return (port.reception ??= { local: {}, otherAt: NEVER });
+}
+
+/** The frame is a copy of one that the bond may also receive, so it enters no session, no loss estimate and no count of dropped frames. */
+export function recordBackupFrame(
+  context: HealthContextWithoutActions,
+  nic: BondedNic,
+  port: PortState,
+  bytes: Uint8Array,
+): void {
+  const { env, state, now } = context;
+  if (readEtherType(bytes) !== ETHERTYPE_POLL || bytes[14] !== POLL_VERSION) return;
+  const poll = decodePoll(bytes, state.clusterTag, env.seal, acceptedKeys(state));
+  if (typeof poll === 'string' || poll.kind === 'answer' || poll.net !== nic.net) return;
+  const reception = receptionOf(port);
+  if (poll.node !== env.self.name) {
+    reception.otherAt = now;
+    if (poll.rows[0]?.target !== 'answers') return;
+    const run = reception.targetReports;
+    reception.targetReports = { since: run && now - run.at < portWindowMs(context) ? run.since : now, at: now };
+    return;
+  }
+  if (poll.incarnation !== env.incarnation || poll.round <= (reception.local[poll.nic]?.round ?? 0)) return;
+  reception.local[poll.nic] = { round: poll.round, at: now };
+  if (poll.nic !== nic.nic) reception.otherAt = now;
+  for (const { name } of [port, ...portsInRole(nic.bond, 'active')]) nic.bond.pollsPass[name] = true;
+}
+
+/** Returns whether the backup port has missed the latest polls of a local NIC. The very last one may still be on its way. */
+export function missesPollsOf({ env }: HealthContextWithoutActions, sender: NicState, port: PortState): boolean {
+  const missed = sender.round - (port.reception?.local[sender.nic]?.round ?? -Infinity);
+  return missed > missedFramesThreshold(env, worstRecordedFrameLossRate(sender));
+}
+
+export function hearsOtherNic(context: HealthContextWithoutActions, { reception }: PortState): boolean {
+  return context.now - (reception?.otherAt ?? NEVER) < portWindowMs(context);
+}
+
+export function judgeActiveAndBackupPorts(context: HealthContext, net: NetState, nic: BondedNic): void {
+  const settleMs = 2 * portWindowMs(context);
+  for (const port of portsInRole(nic.bond, 'active'))
+    applyPortFinding(context, nic, port, judgeActivePort(context, net, nic), settleMs);
+  for (const port of portsInRole(nic.bond, 'backup')) {
+    if (context.now - port.roleSince < portWindowMs(context)) continue;
+    if (missesPollsOf(context, context.state.nics[net.poller]!, port)) receptionOf(port).hasBeenSilent = true;
+    applyPortFinding(context, nic, port, judgeBackupPort(context, net, nic, port), settleMs);
+  }
+}
+
+/** Where there is a ping target, only it can tell which side of a split network matters. */
+function isActivePortProven(context: HealthContextWithoutActions, net: NetState, nic: BondedNic): boolean {
+  const { env, now } = context;
+  if (bridgedNetConfig(env, net.name).targets.length > 0) return hasAnsweringPingTarget(env, nic, now);
+  return exchangesPolls(context, net, nic);
+}
+
+function judgeActivePort(context: HealthContextWithoutActions, net: NetState, nic: BondedNic): PortVerdict | null {
+  if (isActivePortProven(context, net, nic)) return { health: 'up' };
+  const isBackupBetter = portsInRole(nic.bond, 'backup').some(
+    (port) => disagreesSince(context, nic, port) !== null && leadsToWorkingTarget(context, nic, port),
+  );
+  return isBackupBetter ? { health: 'failed', reason: 'unreachable' } : null;
+}
+
+function judgeBackupPort(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  nic: BondedNic,
+  port: PortState,
+): PortVerdict | null {
+  const { env, state, now } = context;
+  const wasLeft = port.verdict.reason === 'unreachable';
+  if (!missesPollsOf(context, state.nics[net.poller]!, port)) {
+    // A port that failed although it kept receiving cannot send, and listening does not show the end of that.
+    return wasLeft && !port.reception?.hasBeenSilent ? null : { health: 'up' };
+  }
+  if (wasLeft) return null;
+  if (!nic.bond.pollsPass[port.name])
+    return hearsOtherNic(context, port) ? null : { health: 'untested', reason: 'unheard' };
+  const pollerHeardAt = net.poller === nic.nic ? now : (nic.hears[nicKey(env.self.name, net.poller)]?.at ?? NEVER);
+  if (now - pollerHeardAt >= portWindowMs(context) || !isActivePortProven(context, net, nic)) return null;
+  return haveAllPollsStopped(context, nic, port) ? null : { health: 'failed', reason: 'deaf' };
+}
+
+/** If both ports lost the polls at the same moment, the switch has begun to filter them or to isolate its ports. */
+function haveAllPollsStopped(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): boolean {
+  const windowMs = portWindowMs(context);
+  if (nic.heardAnyAt === NEVER || context.now - nic.heardAnyAt < windowMs) return false;
+  const heard = Object.values(port.reception?.local ?? {}).map(({ at }) => at);
+  return heard.length === 0 || Math.abs(Math.max(...heard) - nic.heardAnyAt) < windowMs;
+}
+
+/**
+ * Returns since when the backup port misses the bond's own polls, or has been the only port to hear other NICs. Returns null if the
+ * two ports have the same view of the network, as they do when the router fails.
+ */
+export function disagreesSince(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): Ms | null {
+  const { local = {}, otherAt = NEVER } = port.reception ?? {};
+  if (missesPollsOf(context, nic, port)) return local[nic.nic]?.at ?? NEVER;
+  const isOnlyReceiver =
+    hearsOtherNic(context, port) && otherAt - nic.heardAnyAt > 1.5 * context.env.cluster.timing.pollMs;
+  return isOnlyReceiver ? nic.heardAnyAt : null;
+}
+
+/** A router that returns is asked once a second, so another node may find it that much earlier than this one. */
+const TARGET_REPORTS_MIN_MS: Ms = 3000;
+
+/** Returns whether the backup port hears NICs to which a ping target answers, although none answers the bond. */
+export function leadsToWorkingTarget(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): boolean {
+  const run = port.reception?.targetReports;
+  if (run === undefined || context.now - run.at >= portWindowMs(context)) return false;
+  return run.at - Math.max(run.since, lastTargetReplyAt(nic), nic.linkAt ?? NEVER) >= TARGET_REPORTS_MIN_MS;
+}
+
+export function lastTargetReplyAt({ targets }: NicState): Ms {
+  return Math.max(NEVER, ...Object.values(targets).map(({ contact }) => contact.answeredAt));
+}

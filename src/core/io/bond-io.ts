@@ -1,0 +1,28 @@
+/** Defines the contract with the drivers for the ports of a bond. `nic` is the configured interface, which may be a VLAN or a bridge on the bond. */
+
+export interface BondObservation {
+  /** The name of the bonding device itself. */
+  name: string;
+  mode: 'active-backup' | 'lacp' | 'other';
+  /** Whether the bonding driver tests the ports itself, by ARP or NDP. */
+  hasArpMonitor: boolean;
+}
+
+export type BondAction =
+  /**
+   * Replaces the set of ports on which the driver listens for that NIC. It delivers the poll frames, the member polls and the
+   * replies to member pings that arrive in the NIC's VLAN, as `port-frame-received`.
+   */
+  | { kind: 'listen-on-ports'; nic: string; ports: string[] }
+  /** Sends a frame on one LACP member on which the driver listens. The driver adds the NIC's VLAN tag. */
+  | { kind: 'send-port-frame'; nic: string; port: string; bytes: Uint8Array }
+  /** Sets `active_slave`. Only the next `host-observed` shows whether that has worked. */
+  | { kind: 'set-active-port'; bond: string; port: string };
+
+/** A frame without its VLAN tag. If the bond accepts the frame too, it also arrives as `frame-received`. */
+export interface PortFrameInput {
+  kind: 'port-frame-received';
+  nic: string;
+  port: string;
+  bytes: Uint8Array;
+}

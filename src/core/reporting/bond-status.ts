@@ -1,0 +1,32 @@
+/** Defines the part of the node status that describes the ports of a bond. */
+import type { BondPortsMode } from '../../config/cluster.js';
+import type { LagPort } from '../input.js';
+import type { BondObservation } from '../io/bond-io.js';
+
+/** Why a port that has a carrier is of no use. */
+export type PortFault =
+  /** An LACP member has not joined the bond's aggregate. */
+  | 'not-aggregated'
+  /** A backup port no longer receives the polls of its own node, or an LACP member misses frames that were sent to the bond. */
+  | 'deaf'
+  /** The frames of an LACP member reach neither a peer nor a ping target, although those of another member do. */
+  | 'mute'
+  /** No ping target answered while the port was active, and another port is better connected. */
+  | 'unreachable';
+
+/** A port is `untested` without evidence either way. A backup port that has never received a poll is also `unheard`. */
+export type PortVerdict =
+  | { health: 'up'; reason?: never }
+  | { health: 'untested'; reason?: 'unheard' }
+  | { health: 'failed'; reason: PortFault };
+
+/** The verdict is absent for a port that is down, for a team, with `bondPorts: ignore`, and before version 0.8.0. */
+export interface BondPortStatus extends LagPort {
+  health?: PortVerdict['health'];
+  reason?: PortFault | 'unheard';
+}
+
+export interface BondStatus extends BondObservation {
+  /** The network's `bondPorts` setting. */
+  setting: BondPortsMode;
+}
