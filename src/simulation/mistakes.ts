@@ -17,6 +17,7 @@ export function findScenarioMistakes({ topology, before, steps, until }: Scenari
     ]),
   ];
   return [
+    ...findSplitAggregates(topology),
     ...injections.flatMap(({ at, fault }) => validateFault(topology, fault).map((text) => ({ at, text }))),
     ...steps.flatMap((step, i) =>
       step.at > until
@@ -24,6 +25,17 @@ export function findScenarioMistakes({ topology, before, steps, until }: Scenari
         : [],
     ),
   ];
+}
+
+function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMistake[] {
+  return Object.entries(lags).flatMap(([node, own]) =>
+    Object.entries(own)
+      .filter(([, { kind, ports }]) => kind === 'lacp' && new Set(ports.map((port) => nodes[node]?.[port])).size > 1)
+      .map(([name]) => ({
+        at: ['topology', 'lags', node, name],
+        text: 'the ports of an LACP bond must be on one switch',
+      })),
+  );
 }
 
 function validateFault(topology: Scenario['topology'], text: string): string[] {

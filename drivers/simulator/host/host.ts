@@ -311,6 +311,9 @@ export class Host {
   #answerRawPing(nic: Nic, { bytes }: Frame): void {
     const echo = decodeEchoFrame(bytes);
     if (echo?.type !== 'request' || !this.owns(echo.to.address)) return;
+    const [source, destination] = [echo.from.address, echo.to.address];
+    const trace = { answered: (): void => undefined, chance: null, counted: [] };
+    if (this.#isFiltered({ family: ipFamily(source), source, destination, what: 'echo', trace }, 'input')) return;
     nic.transmitBytes(encodeEchoFrame({ ...echo, type: 'reply', from: echo.to, to: echo.from }));
   }
 

@@ -176,7 +176,9 @@ export class Nic implements CableEnd {
     if (!this.#admin || !this.#carrier || !outlet?.cable || this.#isTooLong(frame)) return;
     this.tx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'tx' });
-    this.host.sim.onSent?.(this.host.name, outlet.name, outlet.cable, frame);
+    // To a switch, the members of an LACP aggregate are one port.
+    const port = this.lag?.kind === 'lacp' ? this.lag.ports[0]! : outlet;
+    this.host.sim.onSent?.(this.host.name, port.name, port.cable!, frame);
     outlet.cable.send(outlet, frame, 0);
   }
 

@@ -3,7 +3,7 @@
  * arrives on another port, the port loses its carrier, or the entry ages out.
  */
 import type { Ms } from '../../../src/core/input.js';
-import { ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
+import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
 import { ETCD_PORT } from '../arbiter/arbiter.js';
 import { chooseMember } from './aggregate.js';
@@ -16,8 +16,6 @@ const AGEING_MS: Ms = 300_000;
 /** Addresses 01:80:c2:00:00:00 to 0f are never forwarded (IEEE 802.1Q, 8.6.3). */
 const LINK_LOCAL_GROUP = '01:80:c2:00:00:0';
 
-const POLL_TYPES = [ETHERTYPE_POLL, ETHERTYPE_MEMBER_POLL];
-
 const RECORDED_MAX = 50_000;
 const REPLAY_EVERY_MS: Ms = 0.02;
 
@@ -26,8 +24,6 @@ export class Bridge {
   readonly ports: Port[] = [];
   /** Injected fault: the switch answers flooded ARP requests and neighbor solicitations itself. */
   suppression: ArpSuppression<Port> | null = null;
-  /** Injected fault: the switch drops baton's own EtherTypes. */
-  filtersPolls = false;
   readonly #sim: SimulationEnvironment;
   readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
   #powered = true;
@@ -99,7 +95,7 @@ export class Bridge {
     const reply = this.suppression?.answer(port, frame);
     if (reply) return port.cable?.send(port, reply, hops);
     const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
-    if (known === port || (this.filtersPolls && POLL_TYPES.includes(frame.etherType))) return;
+    if (known === port) return;
     if (known?.aggregate) return this.#sendToAggregate(known.aggregate, frame, hops);
     if (known) return known.cable?.send(known, frame, hops);
     for (const other of this.ports) {

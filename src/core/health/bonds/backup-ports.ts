@@ -111,8 +111,7 @@ function judgeBackupPort(
 function haveAllPollsStopped(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): boolean {
   const windowMs = portWindowMs(context);
   if (nic.heardAnyAt === NEVER || context.now - nic.heardAnyAt < windowMs) return false;
-  const heard = Object.values(port.reception?.local ?? {}).map(({ at }) => at);
-  return heard.length === 0 || Math.abs(Math.max(...heard) - nic.heardAnyAt) < windowMs;
+  return lastPollAt(port) === NEVER || Math.abs(lastPollAt(port) - nic.heardAnyAt) < windowMs;
 }
 
 /**
@@ -139,4 +138,8 @@ export function leadsToWorkingTarget(context: HealthContextWithoutActions, nic: 
 
 export function lastTargetReplyAt({ targets }: NicState): Ms {
   return Math.max(NEVER, ...Object.values(targets).map(({ contact }) => contact.answeredAt));
+}
+
+export function lastPollAt({ reception }: PortState): Ms {
+  return Math.max(reception?.otherAt ?? NEVER, ...Object.values(reception?.local ?? {}).map(({ at }) => at));
 }

@@ -11,16 +11,18 @@ import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Ms } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import { logEvent, recordDecision } from '../../reporting/journal.js';
-import { isBonded, type BondedNic, type NetState, type NicState } from '../interfaces/nic-state.js';
+import type { BondedNic, NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
+import { forgetMissingPolls } from '../poller/connectivity.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { fullPollIntervalMs } from '../poller/window.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
-import { capMissCount, leaveCurrentPhase } from '../targets/contact.js';
-import { hasAnsweringPingTarget, pingTargetState } from '../targets/target.js';
+import { capMissCount, isDormant, leaveCurrentPhase } from '../targets/contact.js';
+import { hasAnsweringPingTarget, isSilenceEvidence } from '../targets/target.js';
 import {
   disagreesSince,
   hearsOtherNic,
+  lastPollAt,
   lastTargetReplyAt,
   leadsToWorkingTarget,
   portWindowMs,
@@ -52,11 +54,17 @@ export function steerBond(
   const { bondPorts, targets } = bridgedNetConfig(env, net.name);
   const { mode, hasArpMonitor } = bond.observed;
   if (bondPorts !== 'steer' || targets.length === 0 || mode !== 'active-backup' || hasArpMonitor) return 'settled';
-  if (nic.link !== 'up' || !(isFailing || pingTargetState(context, net, nic) === 'silent')) return 'settled';
+  if (nic.link !== 'up' || !(isFailing || areTargetsSilent(context, nic))) return 'settled';
   const trial = planTrial(context, nic, isFailing);
   if (trial === null) return 'settled';
   beginTrial(context, net, nic, trial);
   return 'on-trial';
+}
+
+/** Unlike a verdict, a trial does not wait longer after earlier losses, because the ports must disagree too, and it is verified. */
+function areTargetsSilent({ env }: HealthContextWithoutActions, nic: BondedNic): boolean {
+  const asked = Object.values(nic.targets).filter(isSilenceEvidence);
+  return asked.length > 0 && asked.every((it) => isDormant(it) || it.contact.missed > env.cluster.timing.pollMisses);
 }
 
 function nicsOnSameBond({ env, state }: HealthContextWithoutActions, { bond }: BondedNic): NicState[] {
@@ -103,7 +111,11 @@ function findGrounds(
 function isFitForOtherNets(context: HealthContextWithoutActions, nic: BondedNic, { name }: PortState): boolean {
   return nicsOnSameBond(context, nic).every((other) => {
     if (other === nic || other.verdict.health === 'down') return true;
-    return isBonded(other) && other.bond.pollsPass[name] && findPort(other.bond, name)?.verdict.health !== 'failed';
+    const port = other.bond && findPort(other.bond, name);
+    if (port === undefined || port.verdict.health === 'failed' || !other.bond!.pollsPass[name]) return false;
+    // A backup that lost a VLAN without a witness has no verdict, but had fallen silent there before this fault.
+    const heardAt = Math.max(port.roleSince, lastPollAt(port));
+    return heardAt > lastTargetReplyAt(nic) - portWindowMs(context);
   });
 }
 
@@ -115,6 +127,7 @@ function beginTrial(context: HealthContext, net: NetState, nic: BondedNic, trial
   nic.bond.trial = trial;
   activatePort(context, nic, trial, 'port-trial');
   enterFullPolling(context, net, trialMs(context), 'port-trial', { nic: nic.key });
+  forgetMissingPolls(nic);
   // A target that has long been silent is otherwise asked only once a second.
   for (const { contact } of Object.values(nic.targets)) {
     leaveCurrentPhase(contact, 'outdated');

@@ -44,6 +44,11 @@ export function recordPollFrame(
   return isNew;
 }
 
+/** Keeps the polls that a known fault has cost from counting as random loss, which would slow down the next diagnosis. */
+export function forgetMissingPolls(nic: NicState): void {
+  for (const heard of Object.values(nic.hears)) heard.round = 0;
+}
+
 /** A longer silence, in poll intervals, is an outage and not a loss of single frames. */
 const LOSS_SILENCE_POLLS = 25;
 
