@@ -1,5 +1,5 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
-import type { BondPortStatus, BondStatus } from './reporting/bond-status.js';
+import type { BondPortStatus, BondStatus, SharedBond } from './reporting/bond-status.js';
 import type { HeartbeatCable } from './configured/heartbeat-cables.js';
 import type { Avoidance } from './base/avoidance.js';
 import type { DrainOutcome } from './io/relay.js';
@@ -199,7 +199,7 @@ export interface PeerStatus {
   /** The same as `nics`, as data. */
   nicHealth?: Record<string, NicCondition>;
   /** The details that the peer has reported for its NICs, without error counters. `isActive` marks those with addresses. */
-  links?: Record<string, LinkDetails & { isActive?: true }>;
+  links?: Record<string, LinkDetails & { isActive?: true; bond?: SharedBond }>;
   /**
    * The heartbeat round-trip time, measured every two seconds. It is absent before the first measurement and while the
    * peer is not alive.

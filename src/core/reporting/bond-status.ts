@@ -29,4 +29,11 @@ export interface BondPortStatus extends LagPort {
 export interface BondStatus extends BondObservation {
   /** The network's `bondPorts` setting. */
   setting: BondPortsMode;
+  /** The nodes whose polls arrive on any LACP member. They run, even if a bad member drops their heartbeats. */
+  heardNodes?: string[];
+}
+
+/** What a node tells its peers about a bond. */
+export interface SharedBond extends Pick<BondObservation, 'name' | 'mode'> {
+  members: BondPortStatus[];
 }

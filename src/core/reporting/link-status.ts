@@ -33,6 +33,8 @@ export interface PathQualityStatus {
 /** Where a NIC, or one port of a bond, was last known to be plugged in. The configuration file gives no `port`. */
 export interface Attachment extends Partial<Pick<SwitchPort, 'port' | 'portId' | 'portDescription'>> {
   switch: string;
+  /** The port of the bond that is plugged in there. */
+  bondPort?: string;
 }
 
 /** A part of the network that can explain faulty paths. */

@@ -1,7 +1,8 @@
 /**
- * Encodes the speed and switch port of one of the sender's NICs, as a JSON heartbeat part. Later versions may add
+ * Encodes the speed, switch port and bond of one of the sender's NICs, as a JSON heartbeat part. Later versions may add
  * fields. Versions that do not know the part ignore it.
  */
+import type { BondPortStatus, SharedBond } from '../reporting/bond-status.js';
 import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
 import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
 import type { HeartbeatPart } from './part.js';
@@ -9,7 +10,7 @@ import { sanitizeUntrustedText } from './untrusted-text.js';
 
 export const LINK_DETAILS_PART_KIND = 11;
 
-export type SharedLinkDetails = LinkDetails & { isActive?: true };
+export type SharedLinkDetails = LinkDetails & { isActive?: true; bond?: SharedBond };
 
 export const CANDIDATES_MAX = 3;
 
@@ -20,6 +21,7 @@ const OMISSIONS = [
   [...OPTIONAL_PORT_FIELDS, 'candidates'],
   ['ports'],
   ['ports', 'neighbor', 'candidates'],
+  ['ports', 'neighbor', 'candidates', 'bond'],
 ];
 
 export function encodeLinkDetailsReport(nic: string, details: SharedLinkDetails): HeartbeatPart | null {
@@ -45,6 +47,8 @@ export function decodeLinkDetailsReport(bytes: Uint8Array): { nic: string; detai
       Object.entries(report['ports']).map(([name, port]) => [sanitizeUntrustedText(name), readDetails(port)]),
     );
   if (report['isActive'] === true) details.isActive = true;
+  const bond = readBond(report['bond']);
+  if (bond) details.bond = bond;
   return { nic: report['nic'], details };
 }
 
@@ -72,4 +76,40 @@ function readSwitchPort(value: unknown): SwitchPort | null {
   if (Object.values(found).includes('')) return null;
   for (const field of OPTIONAL_PORT_FIELDS) if (text(value[field]) !== '') found[field] = text(value[field]);
   return found;
+}
+
+function oneOf<const Code extends string>(value: unknown, codes: readonly Code[]): Code | undefined {
+  return codes.find((code) => code === value);
+}
+
+/** These names appear in commands that an operator copies into a shell. */
+function isDeviceName(value: unknown): value is string {
+  return typeof value === 'string' && /^\w[\w.-]{0,14}$/.test(value);
+}
+
+function readBond(value: unknown): SharedBond | null {
+  if (!isRecord(value)) return null;
+  const { name, mode, members } = value;
+  if (!isDeviceName(name) || !Array.isArray(members)) return null;
+  return {
+    name,
+    mode: oneOf(mode, ['active-backup', 'lacp']) ?? 'other',
+    members: members.flatMap((it) => readMember(it) ?? []),
+  };
+}
+
+function readMember(value: unknown): BondPortStatus | null {
+  if (!isRecord(value)) return null;
+  const { nic, isOutsideAggregate } = value;
+  const state = oneOf(value['state'], ['active', 'backup', 'up', 'down']);
+  const health = oneOf(value['health'], ['up', 'untested', 'failed']);
+  const reason = oneOf(value['reason'], ['not-aggregated', 'deaf', 'mute', 'unreachable', 'unheard']);
+  if (!isDeviceName(nic) || state === undefined) return null;
+  return {
+    nic,
+    state,
+    ...(isOutsideAggregate === true && { isOutsideAggregate }),
+    ...(health && { health }),
+    ...(reason && { reason }),
+  };
 }

@@ -14,6 +14,7 @@ import type { Advice, Finding, Topic } from './finding.js';
 import { interfaceFindings } from './interface-findings.js';
 import { bestKnownServiceStates, packageFindings } from './package-findings.js';
 import { deadPathFindings } from './path-findings.js';
+import { portFindings } from './port-findings.js';
 import { standbyFindings } from './standby-findings.js';
 
 export interface Problem extends Finding {
@@ -34,6 +35,7 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     ...alarmFindings(reports),
     ...clusterFindings(status),
     ...interfaceFindings(status, reports),
+    ...portFindings(status, reports),
     ...standbyFindings(status, services),
     ...deadPathFindings(status),
   ];
@@ -61,8 +63,9 @@ export function factsOf(problem: Problem): Fact[] {
   return [...facts.values()];
 }
 
-/** Within one severity, packages come first, then failed nodes and interfaces, and then everything else. */
-function rank({ service, kind }: Finding): number {
+/** Within one severity, a fault that misleads other findings comes first, then packages, then failed nodes and interfaces, and then everything else. */
+function rank({ service, kind, explains }: Finding): number {
+  if (explains !== undefined) return -1;
   if (service !== undefined) return 0;
   return traitsOf(kind).family === 'node' || kind === 'paths-dead' ? 1 : kind === 'nic-down' ? 2 : 3;
 }
@@ -76,10 +79,15 @@ function groupByCause(findings: readonly Finding[]): Map<Finding, Finding[]> {
     for (const name of finding.packages ?? []) about.set(`package ${name}`, finding);
     for (const topic of finding.covers ?? []) covering.set(topic, finding);
   }
+  const misleading = findings.filter(({ explains }) => explains !== undefined);
   const causes = new Map<Finding, Finding>();
   const rootOf = (finding: Finding): Finding => (causes.has(finding) ? rootOf(causes.get(finding)!) : finding);
   for (const finding of findings) {
-    const candidates = [...(finding.causedBy ?? []).map((topic) => about.get(topic)), covering.get(finding.topic)];
+    const candidates = [
+      ...(finding.causedBy ?? []).map((topic) => about.get(topic)),
+      misleading.find(({ explains }) => (finding.alike ?? [finding]).every(explains!)),
+      covering.get(finding.topic),
+    ];
     const cause = candidates.find((it) => it !== undefined && rootOf(it) !== finding);
     if (cause === undefined) continue;
     causes.set(finding, cause);

@@ -58,7 +58,11 @@ export const STATE_KINDS = {
     per: ['net'],
     news: ['Part of network {net} is cut off', 'Network {net} is connected again'],
   },
-  'port-down': { news: ['Port {nic} on {node} is down', 'Port {nic} on {node} is up again'] },
+  'port-down': {
+    per: ['node', 'nic'],
+    causeRank: 3,
+    news: ['Port {nic} on {node} is down', 'Port {nic} on {node} is up again'],
+  },
   'on-standby-nic': {
     news: ['{node} uses its standby interface for {net}', '{node} uses its primary interface for {net}'],
   },

@@ -37,4 +37,6 @@ export interface Finding extends Fact, Advice {
   causedBy?: Topic[];
   /** The findings that `text` already accounts for, which fold under this one. */
   covers?: Topic[];
+  /** Present for a fault that makes healthy parts look faulty. The findings that it accepts fold under this one. */
+  explains?: (fact: Fact) => boolean;
 }

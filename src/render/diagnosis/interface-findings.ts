@@ -230,7 +230,7 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
   const warn = (kind: ProblemKind, about: About, title: string, detail: string, more: Partial<Finding>): void =>
     void found.push({ ...createFact(node, kind, { node, ...about }, `${title}${detail}.`), title, ...more });
   for (const nic of nics) {
-    const { name, net, health, ready, ports = [], locked } = nic;
+    const { name, net, health, ready, locked } = nic;
     if (health === 'suspect')
       warn(
         'nic-suspect',
@@ -252,10 +252,6 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
           action: `For details, run \`baton why ${name}\` on ${node}.`,
         },
       );
-    for (const port of health === 'up' ? ports.filter(({ state }) => state === 'down') : [])
-      warn('port-down', { nic: port.nic, net }, `Port ${port.nic} of ${name} on ${node} is down`, '', {
-        action: 'Check its cable and its switch port.',
-      });
     if (locked !== undefined)
       warn(
         'nic-locked',

@@ -15,6 +15,7 @@ import { bridgedNetConfig } from '../poller/bridged.js';
 import { countDroppedInput, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { judgeActiveAndBackupPorts, recordBackupFrame } from './backup-ports.js';
 import { recordMemberFrame, testLacpMembers } from './lacp-members.js';
+import { freshSenders } from './member-polls.js';
 import { setPortVerdict } from './port-verdict.js';
 import { findPort, portsInRole, type PortRole, type PortState } from './state.js';
 import { steerBond } from './steering.js';
@@ -100,5 +101,7 @@ export function bondStatus(env: NodeEnvironment, nic: NicState): Pick<NicStatus,
     return { ...port, ...findPort(nic.bond, port.nic)?.verdict };
   });
   const observed = env.host[nic.nic]?.bond;
-  return { ports, ...(observed && { bond: { ...observed, setting: settingOf(env, nic) } }) };
+  const polls = nic.bond?.polls;
+  const heard = polls && { heardNodes: [...new Set(freshSenders(polls).map(({ node }) => node))] };
+  return { ports, ...(observed && { bond: { ...observed, setting: settingOf(env, nic), ...heard } }) };
 }

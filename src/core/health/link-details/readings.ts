@@ -6,6 +6,7 @@ import { isMovableAddress } from '../../io/movable-address.js';
 import { retainEntries } from '../../configured/removed-names.js';
 import type { Ms } from '../../base/time.js';
 import { CANDIDATES_MAX, type SharedLinkDetails } from '../../wire/link-details-report.js';
+import { bondStatus } from '../bonds/bond.js';
 import { isTestingLinks } from '../quality/link-facts.js';
 import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { reportLinkDetailsSoon } from './reports.js';
@@ -85,9 +86,16 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
   const shared: SharedLinkDetails = describeLink(link, false);
   const addresses = env.host[nic]?.addresses ?? [];
   if (addresses.some(isMovableAddress)) shared.isActive = true;
+  const { bond, ports } = bondStatus(env, state.nics[nic]!);
+  if (bond && ports) shared.bond = { name: bond.name, mode: bond.mode, members: ports };
   if (isDeepEqual(shared, link.shared)) return;
   link.shared = shared;
   reportLinkDetailsSoon(context);
+}
+
+/** Passes the latest states of the bonds' ports on to the peers. */
+export function shareBondPorts(context: HealthContextWithoutActions, nics: readonly string[]): void {
+  for (const nic of nics) if (context.env.host[nic]?.bond) updateSharedLinkDetails(context, nic);
 }
 
 export function describeLink({ device, ports }: OwnLinkState, withErrors: boolean): LinkDetails {

@@ -30,6 +30,7 @@ import { setNicVerdict } from '../interfaces/verdict.js';
 import { updateDefaultRouteAlarms } from '../routes/default-route.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 import { sampleSendersIfUseful } from '../interfaces/other-hosts.js';
+import { shareBondPorts } from '../link-details/readings.js';
 
 /** Updates everything that depends on the verdicts of the network's NICs. */
 export function handleNicHealthChange(context: HealthContext, net: NetState): void {
@@ -93,6 +94,7 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   }
   expireDelaysAndHolds(context, net);
   testBondPorts(context, net);
+  shareBondPorts(context, net.nics);
   if (!routed) reopenContradictedVerdicts(context, net);
 }
 
@@ -140,6 +142,7 @@ function wakeFull(context: HealthContext, net: NetState): void {
   sendFullPolls(context, net);
   expireDelaysAndHolds(context, net);
   testBondPorts(context, net);
+  shareBondPorts(context, net.nics);
 }
 
 /**

@@ -32,15 +32,19 @@ export function rememberNeighbors(context: HealthContextWithoutActions, net: Net
 
 /** Returns the attachments of the network's NICs. LLDP takes precedence over `switches` in the configuration file. */
 export function listAttachments(context: HealthContextWithoutActions, net: NetState): Record<string, Attachment[]> {
-  const neighbors = net.members.map((member) => Object.values(lastNeighbors(context, net, member) ?? {}));
-  const nameOf = nameSwitches(neighbors.flat());
+  const neighbors = net.members.map((member) => Object.entries(lastNeighbors(context, net, member) ?? {}));
+  const nameOf = nameSwitches(neighbors.flat().map(([, neighbor]) => neighbor));
   const attachmentOf = (neighbor: SwitchPort): Attachment => {
     const { chassisId: _chassisId, managementAddress: _managementAddress, ...names } = neighbor;
     return { ...names, switch: nameOf(neighbor) };
   };
   const attachments: Record<string, Attachment[]> = {};
-  for (const [i, { key }] of net.members.entries())
-    if (neighbors[i]!.length > 0) attachments[key] = neighbors[i]!.map(attachmentOf);
+  for (const [i, { key, nic }] of net.members.entries())
+    if (neighbors[i]!.length > 0)
+      attachments[key] = neighbors[i]!.map(([device, neighbor]) => ({
+        ...attachmentOf(neighbor),
+        ...(device !== nic && { bondPort: device }),
+      }));
   for (const [name, nics] of Object.entries(context.env.cluster.switches ?? {})) {
     const keys = net.members.filter(({ node, nic }) => nics.includes(`${node}.${nic}`)).map(({ key }) => key);
     // The file may have another name for a switch than LLDP has.

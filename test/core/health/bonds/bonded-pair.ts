@@ -56,6 +56,7 @@ export async function startBondedPair(name: string, { net = {}, before = [], edi
     lab,
     play,
     events,
+    status,
     /** Returns the ports eth0 and eth1 in the form `backup failed deaf`. */
     ports: (node = 'alpha') =>
       status(node).nics[0]!.ports!.map(({ state, health, reason }) =>
