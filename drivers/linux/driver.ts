@@ -34,6 +34,7 @@ import { type StateWriteCompletedInput, StateStore } from './storage/state-store
 import { monotonicMs, WakeTimer } from './runtime/wake-timer.js';
 import type { ProbeInput } from '../../src/core/io/probe-io.js';
 import { ClientWatcher } from './clients/client-watcher.js';
+import { BondPortSockets } from './sockets/bond-port-sockets.js';
 import { NetworkIo, type NetworkIoConfig } from './sockets/network-io.js';
 import { encodeHeartbeatFrame } from '../../src/core/wire/heartbeat-frame.js';
 
@@ -97,6 +98,8 @@ const SERIAL_FLUSH_TIMEOUT_MS: Ms = 50;
 export class LinuxDriver implements Driver {
   #options: LinuxDriverOptions;
   #wire: NetworkIo;
+  /** Unlike the sockets of `#wire`, these stay open when the configuration changes. */
+  readonly #bondPorts: BondPortSockets;
   readonly #serial: SerialFrameChannel | null;
   readonly #store: StateStore | null;
   readonly #wake: WakeTimer;
@@ -116,6 +119,14 @@ export class LinuxDriver implements Driver {
     this.#options = options;
     this.#wake = new WakeTimer(options.timing.pollMs / 2, (forMs) => this.#deliver({ kind: 'stalled', forMs }));
     this.#wire = this.#openWire();
+    this.#bondPorts = new BondPortSockets({
+      take: (input) => this.#deliver(input),
+      send: (ifindex, bytes) => this.#wire.outbox.addByIfindex(ifindex, bytes),
+      observe: (nics) => options.hands.post({ kind: 'observe', nics }),
+      drop: (reason) => this.#drop(reason),
+      enter: () => this.#beginBatch(),
+      leave: () => this.#endBatch(),
+    });
     this.#clients = new ClientWatcher(options.gate?.clientRules, (input) => this.#receive(input));
     this.#serial = options.serial
       ? new SerialFrameChannel(options.serial, (reason, count) => this.#drop(reason, count))
@@ -182,7 +193,8 @@ export class LinuxDriver implements Driver {
     for (const action of actions) {
       if (this.#exiting) return;
       if (action.kind === 'persist' && isFileWriteSupersededByNext(action, actions)) continue;
-      if (action.kind !== 'send-frame' && action.kind !== 'send-datagram') this.#wire.flush();
+      if (action.kind !== 'send-frame' && action.kind !== 'send-port-frame' && action.kind !== 'send-datagram')
+        this.#wire.flush();
       this.#performAction(action);
     }
     if (!this.#inBatch) this.#wire.flush();
@@ -218,6 +230,7 @@ export class LinuxDriver implements Driver {
     this.stopInputs();
     this.#wake.close();
     this.#clients.close();
+    this.#bondPorts.close();
     this.#wire.close();
     // The close is not awaited, because a hung disk must not prevent the daemon from exiting.
     void this.#store?.close().catch(() => undefined);
@@ -237,11 +250,16 @@ export class LinuxDriver implements Driver {
   }
 
   #startWire(): void {
-    const enter = (): void => {
-      this.#wake.check();
-      this.#inBatch = true;
-    };
-    this.#wire.start(this.#wake.beat, enter, () => this.#endBatch());
+    this.#wire.start(
+      this.#wake.beat,
+      () => this.#beginBatch(),
+      () => this.#endBatch(),
+    );
+  }
+
+  #beginBatch(): void {
+    this.#wake.check();
+    this.#inBatch = true;
   }
 
   /** Handles a timer wake-up. */
@@ -250,7 +268,11 @@ export class LinuxDriver implements Driver {
     const now = monotonicMs();
     const drained = this.#deadline <= now;
     // Without a limit, a flood would count as a stall in every wake-up. `woke` would never come, and nor would a heartbeat.
-    if (drained && isAnyDescriptorReady()) this.#wire.drain(now + this.#wake.stallMs * FLOOD_SHARE);
+    if (drained && isAnyDescriptorReady()) {
+      const until = now + this.#wake.stallMs * FLOOD_SHARE;
+      this.#wire.drain(until);
+      this.#bondPorts.drain(until);
+    }
     if (this.#nextCounters <= now) {
       this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTER_SLACK_FRACTION / 2);
       this.#readCounters();
@@ -304,7 +326,10 @@ export class LinuxDriver implements Driver {
     }
     // The sockets are rebound before the state machine gets the input, so that its first message from a new NIC has a
     // socket.
-    if (input.kind === 'host-observed') this.#wire.datagrams.updateAddresses(input.nics, input.missing);
+    if (input.kind === 'host-observed') {
+      this.#wire.datagrams.updateAddresses(input.nics, input.missing);
+      this.#bondPorts.updateBonds(input.nics, input.missing);
+    }
     this.#deliver(input);
     // The netlink worker immediately sees changes that the carrier poll finds only in rotation: admin state, deletion
     // and renaming.
@@ -334,6 +359,10 @@ export class LinuxDriver implements Driver {
     switch (action.kind) {
       case 'send-frame':
         return this.#wire.outbox.add(action.nic, action.bytes, action.until, action.timedAt);
+      case 'listen-on-ports':
+        return this.#bondPorts.listen(action.nic, action.ports);
+      case 'send-port-frame':
+        return this.#bondPorts.send(action.nic, action.port, action.bytes);
       case 'receive-path-tests':
         return this.#wire.pathTests.listen(action.family, action.forMs);
       case 'sample-senders':
@@ -349,6 +378,7 @@ export class LinuxDriver implements Driver {
       case 'observe':
       case 'read-links':
       case 'read-neighbors':
+      case 'set-active-port':
         return this.#options.hands.post(action);
       case 'send-datagram':
         if (action.mac) return this.#wire.outbox.add(action.nic, encodeHeartbeatFrame(action.mac, action.bytes));

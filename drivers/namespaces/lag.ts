@@ -17,6 +17,8 @@ function supportsLinkKind(kind: string): boolean {
 /** Returns the reason why this topology's bonds and teams cannot be built on this host, or null if they can. */
 export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavailableReason {
   const kinds = new Set(Object.values(lags).flatMap((own) => Object.values(own).map(({ kind }) => kind)));
+  if (kinds.has('lacp'))
+    return 'the switches of the kernel lab do not speak LACP, so only the simulator runs this scenario';
   if (kinds.has('bond') && !supportsLinkKind('bond')) return 'this kernel has no bonding driver';
   if (!kinds.has('team')) return null;
   if (!supportsLinkKind('team')) return 'this kernel has no team driver';

@@ -163,6 +163,8 @@ export interface NicObservation {
   ports?: LagPort[];
   /** The bond that has those ports. It is absent for a team. */
   bond?: BondObservation;
+  /** The ifindex of each port of that bond, to which the Linux driver binds its sockets. */
+  portIfindexes?: Record<string, number>;
   /** The names of the NIC's VLAN, macvlan and ipvlan children. They are reported to the operator but not moved. */
   children: string[];
 }

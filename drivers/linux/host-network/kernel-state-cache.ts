@@ -5,17 +5,34 @@
  *
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
+import { isDeepEqual } from '../../../src/core/base/equality.js';
 import type { Address, NicObservation, Route } from '../../../src/core/input.js';
 import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
+import { bridgeMessageIfindex, dumpBridgeVlans, type BridgeVlanRange } from '../netlink/bridge-vlans.js';
 import { readU32 } from '../netlink/host-order.js';
-import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';
-import { attributeMap, readU32Attribute, type NetlinkMessage, NLM_F_REPLACE } from '../netlink/message.js';
+import {
+  decodeLink,
+  encodeLinkByName,
+  encodeLinkDump,
+  RTM_DELLINK,
+  RTM_GETLINK,
+  RTM_NEWLINK,
+  type Link,
+} from '../netlink/link.js';
+import {
+  attributeMap,
+  NetlinkError,
+  readU32Attribute,
+  type NetlinkMessage,
+  NLM_F_REPLACE,
+} from '../netlink/message.js';
 import { decodeNeighbour, RTM_DELNEIGH, RTM_NEWNEIGH } from '../netlink/neighbour.js';
 import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from '../netlink/route.js';
 import { mayHaveDefaultRoute } from '../netlink/route-lookup.js';
 import type { RtnetlinkSession } from '../netlink/session.js';
-import { LinkTable } from './link-table.js';
+import { observeBond } from './bond-observation.js';
+import { isLag, LinkTable } from './link-table.js';
 import { readMulticastGroups } from './multicast.js';
 import { NeighborCache } from './neighbour-view.js';
 import { readNicSysctls } from './sysctl.js';
@@ -53,6 +70,7 @@ interface MonitoredNic extends Tables {
 export interface KernelStateCacheOptions {
   nics: readonly string[];
   peers: readonly string[];
+  targets?: readonly string[];
   settings: readonly string[];
 }
 
@@ -70,6 +88,13 @@ export class KernelStateCache {
   readonly #byIndex = new Map<number, MonitoredNic>();
   #neighbours: NeighborCache;
   readonly #settings: readonly string[];
+  #targets: readonly string[];
+  /** The names of the LACP bonds beneath the monitored NICs, and of their ports. */
+  #lacpLinks: string[] = [];
+  #areLacpLinksStale = false;
+  /** It is read only if a VLAN-aware bridge lies between a monitored NIC and its bond. */
+  #bridgeVlans = new Map<number, BridgeVlanRange[]>();
+  #areLagsStale = true;
   #linksStale = true;
   /** Whether routes were reread since the set of their gateways was last computed. */
   #routesChanged = true;
@@ -87,11 +112,13 @@ export class KernelStateCache {
     this.#session = session;
     this.#settings = options.settings;
     this.#neighbours = new NeighborCache(options.peers);
+    this.#targets = options.targets ?? [];
     this.#monitored = new Map(options.nics.map((nic) => [nic, newMonitoredNic(nic)]));
   }
 
   /** Resets the cache for the NICs and peers of a new configuration file. */
-  applyConfig({ nics, peers }: Pick<KernelStateCacheOptions, 'nics' | 'peers'>): void {
+  applyConfig({ nics, peers, targets = [] }: Omit<KernelStateCacheOptions, 'settings'>): void {
+    this.#targets = targets;
     this.#neighbours = new NeighborCache(peers);
     this.#monitored = new Map(nics.map((nic) => [nic, newMonitoredNic(nic)]));
     this.#byIndex.clear();
@@ -135,11 +162,11 @@ export class KernelStateCache {
   }
 
   /**
-   * Marks as stale the state of these NICs for which there are no notifications: sysctls and, on older kernels,
+   * Marks as stale the state of these NICs for which there are no notifications: sysctls, LACP and, on older kernels,
    * multicast groups.
    */
   invalidatePolledState(nics: readonly string[], groups: boolean): void {
-    this.#wasPolled = true;
+    this.#wasPolled = this.#areLacpLinksStale = true;
     const tables: Table[] = groups ? ['settings', 'groups'] : ['settings'];
     for (const nic of nics) this.#mark(this.#monitored.get(nic), ...tables);
   }
@@ -163,6 +190,7 @@ export class KernelStateCache {
     switch (type) {
       case RTM_NEWLINK:
       case RTM_DELLINK:
+        this.#touchLag(this.links.get(bridgeMessageIfindex(payload)));
         return this.#onLink(type, decodeLink(payload));
       case RTM_NEWADDR:
       case RTM_DELADDR:
@@ -204,7 +232,8 @@ export class KernelStateCache {
     else this.links.put(link);
     if (!this.isMonitored(link.name) || before?.name !== link.name) this.#areOtherMacsStale = this.#touched = true;
     this.#touchRelated(before, link);
-    this.#touchLag(before, link);
+    this.#touchLag(before);
+    this.#touchLag(link);
     const monitored = this.#byIndex.get(link.ifindex);
     // A NIC that is set down or moved to a VRF loses routes and addresses, some of them without a notification.
     if (monitored && (before?.admin !== link.admin || before.master !== link.master)) markAll(monitored);
@@ -215,7 +244,7 @@ export class KernelStateCache {
 
   /**
    * Marks a link and its related links as changed: the lower link and, if the link is a master, its ports. `#touchLag`
-   * covers a port's bond and the VLANs on that bond.
+   * covers the NICs above a bond.
    */
   #touchRelated(before: Link | undefined, link: Link): void {
     for (const ifindex of [link.ifindex, before?.below, link.below]) this.#touch(this.#byIndex.get(ifindex ?? 0));
@@ -224,13 +253,45 @@ export class KernelStateCache {
       if (this.links.get(monitored.ifindex)?.master === link.ifindex) this.#touch(monitored);
   }
 
-  #touchLag(...ports: (Link | undefined)[]): void {
-    const masters = ports.flatMap((port) => port?.master ?? []);
-    if (masters.length === 0) return;
-    for (const monitored of this.#monitored.values()) {
-      const link = this.links.get(monitored.ifindex);
-      if (link && masters.includes(this.links.findLag(link)?.ifindex ?? 0)) this.#touch(monitored);
+  /** Notes the change of a link that can be part of the way from a NIC to the ports of its bond or team. */
+  #touchLag(link: Link | undefined): void {
+    if (link === undefined) return;
+    if (this.#mayHaveLag(link) || isLag(this.links.get(link.master))) this.#areLagsStale = this.#touched = true;
+  }
+
+  #mayHaveLag(link: Link): boolean {
+    const bottom = this.links.underVlans(link);
+    return isLag(bottom) || bottom.kind === 'bridge';
+  }
+
+  /** The kernel does not report that a port has moved to another aggregator. */
+  #rereadLacpLinks(): void {
+    this.#areLacpLinksStale = false;
+    try {
+      for (const name of this.#lacpLinks) {
+        const link = this.#session.get(RTM_GETLINK, encodeLinkByName(name), decodeLink);
+        if (!isDeepEqual(link, this.links.get(link?.ifindex))) this.#onLink(RTM_NEWLINK, link);
+      }
+    } catch (error) {
+      // A notification about the deleted or renamed link follows.
+      if (!(error instanceof NetlinkError && error.code === 'ENODEV')) throw error;
     }
+  }
+
+  #refreshLags(present: MonitoredNic[]): void {
+    const devices = new Set<Link>();
+    for (const monitored of present) {
+      const link = this.links.get(monitored.ifindex);
+      if (link === undefined || !this.#mayHaveLag(link)) continue;
+      monitored.touched = true;
+      for (const device of this.links.pathToLag(link)) devices.add(device);
+    }
+    if ([...devices].some(({ filtersVlans }) => filtersVlans)) this.#bridgeVlans = dumpBridgeVlans(this.#session);
+    const bonds = [...devices].filter(({ bond }) => bond?.mode === 'lacp');
+    const names = bonds.flatMap((bond) => [bond, ...(this.links.lagPortLinks(bond) ?? [])]).map(({ name }) => name);
+    this.#routesChanged ||= names.length !== this.#lacpLinks.length;
+    this.#lacpLinks = names;
+    this.#areLagsStale = false;
   }
 
   /**
@@ -293,7 +354,9 @@ export class KernelStateCache {
    */
   flush(again: readonly string[] = []): NicChanges | null {
     if (this.#linksStale) this.#readLinks();
+    else if (this.#areLacpLinksStale) this.#rereadLacpLinks();
     const present = [...this.#monitored.values()].filter((monitored) => monitored.ifindex !== undefined);
+    if (this.#areLagsStale) this.#refreshLags(present);
     this.#routesChanged ||= present.some(({ stale }) => stale.has('routes4') || stale.has('routes6'));
     for (const family of [4, 6] as const) {
       this.#refresh(present, `addresses${family}`, (one) => dumpAddresses(this.#session, family, one));
@@ -327,7 +390,7 @@ export class KernelStateCache {
       monitored.touched = true;
     }
     this.#linksStale = false;
-    this.#areOtherMacsStale = true;
+    this.#areOtherMacsStale = this.#areLagsStale = true;
   }
 
   /**
@@ -351,7 +414,9 @@ export class KernelStateCache {
 
   #wantGateways(present: MonitoredNic[]): void {
     const routes = present.flatMap(({ routes4, routes6 }) => [...routes4, ...routes6]);
-    if (this.#neighbours.trackGateways(routes)) for (const each of present) this.#mark(each, 'neighbours');
+    // A ping through a single LACP member needs the MAC address of its target.
+    const targets = this.#lacpLinks.length > 0 ? this.#targets : [];
+    if (this.#neighbours.trackGateways(routes, targets)) for (const each of present) this.#mark(each, 'neighbours');
     this.#routesChanged = false;
   }
 
@@ -428,6 +493,7 @@ export class KernelStateCache {
       groups: monitored.groups,
       settings: monitored.settings,
       ...(ports && { ports }),
+      ...observeBond(this.links, link, (device) => this.#bridgeVlans.get(device.ifindex) ?? []),
       children: this.links.childNames(link.ifindex),
     };
   }

@@ -16,9 +16,15 @@ const VLAN_DEPTH_MAX = 8;
 /** The virtual router MAC addresses of VRRP (RFC 5798 section 7.3), which every router of a group has. */
 const VRRP_MAC = /^00:00:5e:00:0[12]:/;
 
-function portState(port: Link): LagPort['state'] {
-  if (!port.admin || !port.carrier) return 'down';
-  return port.bondPort ?? 'up';
+export function isLag(link: Link | undefined): boolean {
+  return LAG_KINDS.includes(link?.kind ?? '');
+}
+
+function describePort(port: Link, lag: Link | undefined): LagPort {
+  const state = port.admin && port.carrier ? (port.bondPort ?? 'up') : 'down';
+  const isAggregated = state === 'active' && port.aggregator === lag?.aggregator;
+  const isOutsideAggregate = lag?.bond?.mode === 'lacp' && state !== 'down' && !isAggregated;
+  return { nic: port.name, state, ...(isOutsideAggregate && { isOutsideAggregate }) };
 }
 
 export class LinkTable implements InterfaceNameLookup {
@@ -74,12 +80,9 @@ export class LinkTable implements InterfaceNameLookup {
     this.#previousNames.set(name, ifindex);
   }
 
-  /**
-   * Returns the ports, sorted by name, of a bond or team, or of the bond or team under a VLAN. Returns undefined for
-   * any other link.
-   */
+  /** Returns the ports of the bond or team that `findLag` finds, sorted by name. */
   lagPorts(link: Link): LagPort[] | undefined {
-    return this.lagPortLinks(link)?.map((port) => ({ nic: port.name, state: portState(port) }));
+    return this.lagPortLinks(link)?.map((port) => describePort(port, this.get(port.master)));
   }
 
   /** Returns the links of the ports that `lagPorts` describes. */
@@ -90,18 +93,28 @@ export class LinkTable implements InterfaceNameLookup {
     return ports.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Returns the link itself if it is a bond or team, or the bond or team under it if it is a VLAN. */
+  /** Returns the link itself if it is a bond or team, or else the only one beneath its VLANs and its bridge. */
   findLag(link: Link): Link | undefined {
-    const lag = this.underVlans(link);
-    return lag.kind !== undefined && LAG_KINDS.includes(lag.kind) ? lag : undefined;
+    return this.pathToLag(link).at(-1);
+  }
+
+  /** Returns the devices from the link down to its bond or team, or none if it has no such device. */
+  pathToLag(link: Link): Link[] {
+    const path = this.#pathThroughVlans(link);
+    const bottom = path.at(-1)!;
+    if (bottom.kind !== 'bridge') return isLag(bottom) ? path : [];
+    const uplinks = [...this.all()].filter((port) => port.master === bottom.ifindex && isLag(this.underVlans(port)));
+    return uplinks.length === 1 ? [...path, ...this.#pathThroughVlans(uplinks[0]!)] : [];
   }
 
   /** Returns the device under a VLAN. Any other link, and a VLAN on a device of another namespace, is returned itself. */
   underVlans(link: Link): Link {
-    let lower = link;
-    for (let depth = 0; lower.kind === 'vlan' && depth < VLAN_DEPTH_MAX; depth++)
-      lower = this.get(lower.below) ?? lower;
-    return lower;
+    return this.#pathThroughVlans(link).at(-1)!;
+  }
+
+  #pathThroughVlans(link: Link, depth = 0): Link[] {
+    const lower = link.kind === 'vlan' && depth < VLAN_DEPTH_MAX ? this.get(link.below) : undefined;
+    return lower === undefined ? [link] : [link, ...this.#pathThroughVlans(lower, depth + 1)];
   }
 
   /**

@@ -29,10 +29,10 @@ export class NeighborCache {
     this.#endings.add(requireIpBytes(address).subarray(-4).readInt32BE());
   }
 
-  /** Starts tracking the gateways of these routes. Returns true if any of them was not tracked before. */
-  trackGateways(routes: readonly Route[]): boolean {
+  /** Starts tracking the gateways of these routes, and the ping targets. Returns true if any of them was not tracked before. */
+  trackGateways(routes: readonly Route[], targets: readonly string[] = []): boolean {
     const before = this.#wanted;
-    this.#wanted = new Set(this.#peers);
+    this.#wanted = new Set([...this.#peers, ...targets]);
     for (const { gateway, nextHops } of routes) {
       if (gateway !== undefined) this.#wanted.add(gateway);
       for (const leg of nextHops ?? []) if (leg.gateway !== undefined) this.#wanted.add(leg.gateway);

@@ -11,7 +11,7 @@ import type { MessageFromThread, ThreadPort, MessageToThread } from '../runtime/
 
 export type NetlinkWorkerAction = Extract<
   Action,
-  { kind: 'change-host' | 'persist' | 'observe' | 'read-links' | 'read-neighbors' }
+  { kind: 'change-host' | 'persist' | 'observe' | 'read-links' | 'read-neighbors' | 'set-active-port' }
 >;
 export type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 export type NetlinkWorkerInput =
@@ -23,7 +23,7 @@ export type NetlinkWorkerInput =
 /** The NICs and addresses that the netlink worker must watch under a new configuration file. */
 export type WatchedNicsAndAddressesUpdate = { kind: 'watch-file'; floating: readonly string[] } & Pick<
   NetlinkWorkerConfig,
-  'nics' | 'peers'
+  'nics' | 'peers' | 'targets'
 >;
 
 export type ToNetlinkWorker = MessageToThread<NetlinkWorkerAction | WatchedNicsAndAddressesUpdate>;
@@ -35,6 +35,8 @@ export interface NetlinkWorkerConfig {
   nics: string[];
   /** The canonical addresses whose neighbor entries are monitored, in addition to the gateways' entries. */
   peers: string[];
+  /** The ping targets, whose neighbor entries are monitored on a host with an LACP bond. */
+  targets?: string[];
   /** The sysctls to observe, such as `ipv4/conf/{nic}/arp_ignore`. See `OBSERVED_SYSCTLS` in src/core/takeover/settings. */
   settings: string[];
   /**

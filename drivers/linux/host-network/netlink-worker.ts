@@ -23,6 +23,7 @@ import { LinkReader } from '../link-details/link-reader.js';
 import { waitForLocalRoutes } from './local-route.js';
 import { MulticastMemberships } from './multicast.js';
 import { ALL_NOTIFICATIONS, isBulkRouteChange, NO_BULK_ROUTES } from '../netlink/bulk-routes.js';
+import { encodeActivePortChange, RTM_NEWLINK } from '../netlink/link.js';
 import { type NetlinkMessage, NetlinkError } from '../netlink/message.js';
 import { NetlinkMonitor } from '../netlink/monitor.js';
 import { RtnetlinkSession } from '../netlink/session.js';
@@ -157,12 +158,27 @@ export class NetlinkWorker {
         return this.#linkReader.read();
       case 'read-neighbors':
         return this.#readNeighbors(message.nic);
+      case 'set-active-port':
+        return this.#setActivePort(message.bond, message.port);
       case 'watch-file':
         this.#realServer?.applyConfig(message.floating);
         return this.#mirror.applyConfig(message);
       case 'settle':
         return this.#post({ kind: 'settled', id: message.id });
     }
+  }
+
+  #setActivePort(bond: string, port: string): void {
+    this.#monitor.drain();
+    const [bondIfindex, portIfindex] = [bond, port].map((name) => this.#mirror.links.indexOf(name));
+    if (bondIfindex === undefined || portIfindex === undefined) return;
+    try {
+      this.#session.request(RTM_NEWLINK, 0, encodeActivePortChange(bondIfindex, portIfindex));
+    } catch (error) {
+      this.log(`cannot make ${port} the active port of ${bond}: ${describeError(error)}`);
+    }
+    this.#monitor.drain();
+    this.#scanAfterQueuedChanges();
   }
 
   #readNeighbors(nic: string): void {

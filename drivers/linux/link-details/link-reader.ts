@@ -97,7 +97,8 @@ export class LinkReader {
       const link = this.#links.get(this.#links.indexOf(nic));
       if (link === undefined) return { nic };
       const ports = this.#links.lagPortLinks(link);
-      return { nic, device: readOnce(this.#links.underVlans(link)), ...(ports && { ports: ports.map(readOnce) }) };
+      const device = this.#links.findLag(link) ?? this.#links.underVlans(link);
+      return { nic, device: readOnce(device), ...(ports && { ports: ports.map(readOnce) }) };
     });
     this.#post({ kind: 'links-read', readAt, links });
   }

@@ -1,5 +1,7 @@
 /* Sends and receives a socket's messages, singly or in batches. socket.ts documents the API. */
 #include "socket.h"
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
@@ -11,6 +13,8 @@
 #define AGE_MAX_US 1e7
 /* The buffer size for control messages. The largest one requested is struct in6_pktinfo. */
 #define CONTROL_SPACE CMSG_SPACE(sizeof(struct in6_pktinfo))
+_Static_assert(CMSG_SPACE(sizeof(struct tpacket_auxdata)) <= CONTROL_SPACE, "PACKET_AUXDATA must fit");
+#define VLAN_ID_MASK 0xfff
 
 /* Implements `send(bytes, address | null)`, which returns the number of bytes sent or -errno. */
 napi_value socket_send(napi_env env, napi_callback_info info) {
@@ -115,6 +119,23 @@ static int32_t age_of(struct msghdr *message) {
   return age > 0 && age < AGE_MAX_US ? (int32_t)age : 0;
 }
 
+/* Returns the VLAN ID from PACKET_AUXDATA: 0 for a frame without a tag, and -1 for a tag other than 802.1Q. */
+static int32_t vlan_of(struct cmsghdr *c) {
+  struct tpacket_auxdata data;
+  if (c->cmsg_len < CMSG_LEN(sizeof data)) return -1;
+  memcpy(&data, CMSG_DATA(c), sizeof data);
+  if (!(data.tp_status & TP_STATUS_VLAN_VALID)) return 0;
+  if (data.tp_vlan_tpid != ETH_P_8021Q) return -1;
+  return data.tp_vlan_tci & VLAN_ID_MASK;
+}
+
+/* A packet socket asks for either the VLAN or the age of its frames. */
+static int32_t vlan_or_age_of(struct msghdr *message) {
+  struct cmsghdr *c = CMSG_FIRSTHDR(message);
+  if (c && c->cmsg_level == SOL_PACKET && c->cmsg_type == PACKET_AUXDATA) return vlan_of(c);
+  return age_of(message);
+}
+
 int receive_batch(Socket *s) {
   struct mmsghdr messages[BATCH_MAX];
   struct iovec vectors[BATCH_MAX];
@@ -140,7 +161,7 @@ int receive_batch(Socket *s) {
     s->meta[4 * i] = messages[i].msg_len;
     s->meta[4 * i + 1] = messages[i].msg_hdr.msg_flags;
     s->meta[4 * i + 2] = messages[i].msg_hdr.msg_namelen;
-    s->meta[4 * i + 3] = is_packet ? age_of(&messages[i].msg_hdr) : arrival_of(&messages[i].msg_hdr);
+    s->meta[4 * i + 3] = is_packet ? vlan_or_age_of(&messages[i].msg_hdr) : arrival_of(&messages[i].msg_hdr);
   }
   return r;
 }

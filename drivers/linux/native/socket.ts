@@ -80,7 +80,13 @@ export const SO = {
 /** Options of level `SOL.ip` and `SOL.ipv6`. */
 export const IP_OPTION = { tos: 1, packetInfo: 8, freeBind: 15 } as const;
 export const IPV6_OPTION = { only: 26, receivePacketInfo: 49, trafficClass: 67, freeBind: 78 } as const;
-export const PACKET_OPTION = { addMembership: 1, dropMembership: 2, originalDevice: 9, ignoreOutgoing: 23 } as const;
+export const PACKET_OPTION = {
+  addMembership: 1,
+  dropMembership: 2,
+  auxiliaryData: 8,
+  originalDevice: 9,
+  ignoreOutgoing: 23,
+} as const;
 /** The values of `sll_pkttype` for a received frame. */
 export const PACKET_TYPE = { host: 0, broadcast: 1, multicast: 2, otherHost: 3, outgoing: 4 } as const;
 /** The errno values that calls on the hot path return, negated. */

@@ -4,7 +4,9 @@
  */
 import { macBytesToText } from './address-text.js';
 import { readI32, readU16, readU32, writeU32 } from './host-order.js';
+import { decodeLinkInfo, encodeActivePortInfo, type LinkInfo } from './link-info.js';
 import {
+  nestedAttribute,
   readStringAttribute,
   readU32Attribute,
   attribute,
@@ -26,14 +28,6 @@ const IFLA_LINKINFO = 18;
 const IFLA_IFALIAS = 20;
 const IFLA_EXT_MASK = 29;
 const IFLA_LINK_NETNSID = 37;
-const IFLA_INFO_KIND = 1;
-const IFLA_INFO_SLAVE_KIND = 4;
-const IFLA_INFO_SLAVE_DATA = 5;
-const IFLA_BOND_SLAVE_STATE = 1;
-const IFLA_BOND_SLAVE_MII_STATUS = 2;
-/** These constants come from include/uapi/linux/if_bonding.h. */
-const BOND_STATE_ACTIVE = 0;
-const BOND_LINK_UP = 0;
 const RTEXT_FILTER_SKIP_STATS = 1 << 3;
 
 const IFF_UP = 0x1;
@@ -42,14 +36,13 @@ const IFF_NOARP = 0x80;
 const IFF_LOWER_UP = 0x10000;
 const FIXED_HEADER_BYTES = 16;
 
-export interface Link {
+export interface Link extends LinkInfo {
   ifindex: number;
   name: string;
   mac: string;
   mtu: number;
   /** The link's ARPHRD_* type, where 1 is Ethernet. */
   linkType: number;
-  kind?: string;
   /** The link's free-text alias (`ip link set alias`). */
   alias?: string;
   /** The ifindex of the bridge, bond, team or VRF that this link is a port of. */
@@ -59,8 +52,6 @@ export interface Link {
    * namespace.
    */
   below?: number;
-  /** The link's state in its bond. The field is set only for bond ports. */
-  bondPort?: 'active' | 'backup' | 'down';
   admin: boolean;
   carrier: boolean;
   /** This is set if the link does not announce its addresses: `lo`, a dummy, a tunnel, or a NIC with ARP disabled. */
@@ -77,9 +68,6 @@ export function decodeLink(payload: Buffer): Link | null {
   const name = readStringAttribute(attributes.get(IFLA_IFNAME));
   if (name === undefined) return null;
   const flags = readU32(payload, 8);
-  const info = attributes.get(IFLA_LINKINFO);
-  const kind = info && readStringAttribute(attributeMap(info).get(IFLA_INFO_KIND));
-  const bondPort = info && decodeBondPortState(attributeMap(info));
   const alias = readStringAttribute(attributes.get(IFLA_IFALIAS));
   const master = readU32Attribute(attributes.get(IFLA_MASTER));
   const below = attributes.has(IFLA_LINK_NETNSID) ? undefined : readU32Attribute(attributes.get(IFLA_LINK));
@@ -89,24 +77,14 @@ export function decodeLink(payload: Buffer): Link | null {
     mac: macBytesToText(attributes.get(IFLA_ADDRESS) ?? Buffer.alloc(0)),
     mtu: readU32Attribute(attributes.get(IFLA_MTU)) ?? 0,
     linkType: readU16(payload, 2),
-    ...(kind !== undefined && { kind }),
+    ...decodeLinkInfo(attributes.get(IFLA_LINKINFO)),
     ...(alias && { alias }),
     ...(master && { master }),
     ...(below && { below }),
-    ...(bondPort && { bondPort }),
     admin: (flags & IFF_UP) !== 0,
     carrier: (flags & IFF_LOWER_UP) !== 0,
     ...((flags & (IFF_LOOPBACK | IFF_NOARP)) !== 0 && { silent: true }),
   };
-}
-
-/** Decodes the IFLA_BOND_SLAVE_* attributes (see `bond_fill_slave_info` in drivers/net/bonding/bond_netlink.c). */
-function decodeBondPortState(info: ReadonlyMap<number, Buffer>): Link['bondPort'] {
-  if (readStringAttribute(info.get(IFLA_INFO_SLAVE_KIND)) !== 'bond') return undefined;
-  const data = attributeMap(info.get(IFLA_INFO_SLAVE_DATA) ?? Buffer.alloc(0));
-  const [state, mii] = [data.get(IFLA_BOND_SLAVE_STATE)?.[0], data.get(IFLA_BOND_SLAVE_MII_STATUS)?.[0]];
-  if (mii !== undefined && mii !== BOND_LINK_UP) return 'down';
-  return state === BOND_STATE_ACTIVE ? 'active' : 'backup';
 }
 
 function fixedPart(ifindex: number): Buffer {
@@ -128,4 +106,9 @@ export function encodeLinkByName(name: string): Buffer[] {
 /** Encodes an RTM_NEWLINK request, to be sent without CREATE, that changes an existing link's MAC address. */
 export function encodeMacChange(ifindex: number, mac: Uint8Array): Buffer[] {
   return [fixedPart(ifindex), attribute(IFLA_ADDRESS, mac)];
+}
+
+/** Encodes an RTM_NEWLINK request, to be sent without CREATE, that makes a port the active one of its bond. */
+export function encodeActivePortChange(bondIfindex: number, portIfindex: number): Buffer[] {
+  return [fixedPart(bondIfindex), nestedAttribute(IFLA_LINKINFO, encodeActivePortInfo(portIfindex))];
 }

@@ -45,7 +45,11 @@ export class FrameSender {
    * not sent before `until`. A link probe gets the time from `timedAt` to its departure.
    */
   add(nic: string, bytes: Uint8Array, until = Infinity, timedAt = NaN): void {
-    const ifindex = this.#nics.ifindexOf(nic);
+    this.addByIfindex(this.#nics.ifindexOf(nic), bytes, until, timedAt);
+  }
+
+  /** Works like `add`, but also for a device that is not in the configuration file. */
+  addByIfindex(ifindex: number, bytes: Uint8Array, until = Infinity, timedAt = NaN): void {
     if (ifindex === 0) return this.#drop('send-nic-missing');
     if (bytes.length < 14 || bytes.length > FRAME_BYTES) return this.#drop('send-frame-length');
     if (this.#waiting === BATCH) this.flush();

@@ -23,6 +23,8 @@ import {
 import { setSocketBufferSize } from './socket-buffer.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 
+export const ETH_P_ALL = 0x0003;
+
 export interface PacketSocketOptions {
   etherType: number;
   /** Restricts the socket to one NIC. */
@@ -39,10 +41,14 @@ export interface PacketSocketOptions {
   /** Called when the kernel has dropped frames, before the frames that follow the gap are delivered. */
   onOverflow?: () => void;
   timestamps?: true;
+  /** Spares the kernel a copy of each sent frame, which it otherwise makes for an `ETH_P_ALL` socket. It needs Linux 4.20. */
+  ignoresOutgoing?: true;
+  /** Whether the handler gets the VLAN ID of each frame. It cannot be combined with `timestamps`. */
+  reportsVlan?: true;
 }
 
 /** `arrivedAt` is the kernel's timestamp on the monotonic clock, if the socket has `timestamps`. */
-type FrameHandler = (ifindex: number, bytes: Uint8Array, arrivedAt: number) => void;
+type FrameHandler = (ifindex: number, bytes: Uint8Array, arrivedAt: number, vlan: number) => void;
 
 const BATCH = 64;
 /** This limit prevents a flood of frames from keeping the engine in one drain loop forever. */
@@ -53,24 +59,34 @@ export class PacketSocket {
   readonly #inbox: ReceiveBatch;
   readonly #overflow: OverflowDetector | undefined;
   readonly #acceptsOtherHosts: boolean;
+  readonly #reportsVlan: boolean;
   readonly #onFrame: FrameHandler;
   readonly #drop: (reason: string) => void;
 
   /** `onFrame` receives each frame without a copy, so the bytes are valid only until it returns. */
   constructor(options: PacketSocketOptions, onFrame: FrameHandler, drop: (reason: string) => void) {
     this.#acceptsOtherHosts = options.acceptsOtherHosts ?? false;
+    this.#reportsVlan = options.reportsVlan ?? false;
     this.#onFrame = onFrame;
     this.#drop = drop;
     // The socket is opened with protocol 0, which receives nothing, so that the filter is in place before the first
     // frame arrives.
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
-    if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
-    if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
-    if (options.timestamps) this.#socket.setOption(SOL.socket, SO.timestampNs, 1);
-    setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
-    this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
-    this.#overflow = options.onOverflow && new OverflowDetector(this.#socket, options.onOverflow);
-    this.#socket.bind(packetAddress(options.ifindex ?? 0, options.etherType));
+    try {
+      if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
+      if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
+      if (options.timestamps) this.#socket.setOption(SOL.socket, SO.timestampNs, 1);
+      if (options.ignoresOutgoing) this.#socket.setOption(SOL.packet, PACKET_OPTION.ignoreOutgoing, 1);
+      if (options.reportsVlan) this.#socket.setOption(SOL.packet, PACKET_OPTION.auxiliaryData, 1);
+      setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
+      this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
+      this.#overflow = options.onOverflow && new OverflowDetector(this.#socket, options.onOverflow);
+      this.#socket.bind(packetAddress(options.ifindex ?? 0, options.etherType));
+    } catch (error) {
+      // The garbage collector would close the socket on this thread, and block it.
+      this.#socket.close();
+      throw error;
+    }
   }
 
   /** Starts receiving. `enter` is called before each batch of frames is delivered, and `leave` afterward. */
@@ -112,7 +128,9 @@ export class PacketSocket {
       if (type === PACKET_TYPE.otherHost && !this.#acceptsOtherHosts) this.#drop('frame-to-another-host');
       else if (type > PACKET_TYPE.otherHost) this.#drop('frame-of-our-own');
       else if (this.#inbox.isTruncated(i)) this.#drop('frame-too-long');
-      else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i), readAt - this.#inbox.ageMs(i));
+      else if (this.#reportsVlan)
+        this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i), readAt, this.#inbox.vlan(i));
+      else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i), readAt - this.#inbox.ageMs(i), 0);
     }
   }
 }

@@ -66,6 +66,11 @@ export class ReceiveBatch {
     return (this.#meta[4 * i + 3] ?? 0) / 1000;
   }
 
+  /** Returns a frame's 802.1Q VLAN ID, 0 if it has no tag, or -1 for another kind of tag. The socket needs PACKET_AUXDATA. */
+  vlan(i: number): number {
+    return this.#meta[4 * i + 3] ?? 0;
+  }
+
   /** The type of a packet, one of `PACKET_TYPE`. */
   packetType(i: number): number {
     return this.#slab[i * this.#slot + 10] ?? 0;

@@ -6,9 +6,8 @@ import { readSenderAddress, SENDER_HEAD_BYTES } from '../../../src/core/wire/sen
 import type { NicRegistry } from '../interfaces/nics.js';
 import { PACKET_TYPE, type BpfInstruction } from '../native/socket.js';
 import type { FrameReceiver } from './frame-receiver.js';
-import { PacketSocket } from './packet-socket.js';
+import { ETH_P_ALL, PacketSocket } from './packet-socket.js';
 
-const ETH_P_ALL = 0x0003;
 const SKF_AD_PKTTYPE = 0xfffff004;
 const BPF = { loadWord: 0x20, jumpIfGreater: 0x25, return: 0x06 };
 const INCOMING_HEADS: readonly BpfInstruction[] = [

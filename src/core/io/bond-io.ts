@@ -6,6 +6,10 @@ export interface BondObservation {
   mode: 'active-backup' | 'lacp' | 'other';
   /** Whether the bonding driver tests the ports itself, by ARP or NDP. */
   hasArpMonitor: boolean;
+  /** The VLAN tag that the NIC's frames have on the ports. It is absent if they have none. */
+  vlan?: number;
+  /** Set if the driver cannot listen on the ports, because it does not know that tag or cannot open a socket. */
+  isUntestable?: true;
 }
 
 export type BondAction =

@@ -111,6 +111,7 @@ export function applyConfigToThreads(
       kind: 'watch-file',
       nics: [...data.nics],
       peers: peerAddresses(cluster, self),
+      targets: targetAddresses(cluster),
       floating: possibleRealServerAddresses(cluster),
     });
     then();
@@ -132,6 +133,7 @@ function netlinkWorkerConfig(settings: EngineSettings, self: ClusterNode): Netli
   return {
     nics: [...floatingInterfaceNames({ cluster, self })],
     peers: peerAddresses(cluster, self),
+    targets: targetAddresses(cluster),
     settings: [...OBSERVED_SYSCTLS],
     runDir,
     ...(cluster.packages.length > 0 && { stateDir }),
@@ -142,4 +144,8 @@ function netlinkWorkerConfig(settings: EngineSettings, self: ClusterNode): Netli
 function peerAddresses(cluster: Cluster, self: ClusterNode): string[] {
   const others = cluster.nodes.filter((other) => other.name !== self.name);
   return others.flatMap((other) => other.nets.flatMap((net) => net.addresses.map((prefix) => prefix.address)));
+}
+
+function targetAddresses(cluster: Cluster): string[] {
+  return cluster.nets.flatMap(({ targets }) => targets.map(({ address }) => address));
 }
