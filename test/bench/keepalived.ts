@@ -32,6 +32,8 @@ export interface KeepalivedNodeOptions {
   folder: string;
   /** The node's position in the order of preference, starting at 0. */
   rank: number;
+  /** The default is eth0. */
+  nic?: string;
   tracking?: KeepalivedTracking | undefined;
   /** Further lines of the VRRP instance. */
   settings?: string;
@@ -140,7 +142,7 @@ vrrp_instance web {
   ${this.#place.tracking?.reference ?? ''}
   ${this.#place.settings ?? ''}
   state BACKUP
-  interface eth0
+  interface ${this.#place.nic ?? 'eth0'}
   virtual_router_id 51
   priority ${PRIORITIES[this.#place.rank]}
   advert_int ${this.#intervalS}

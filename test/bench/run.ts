@@ -8,6 +8,7 @@ import { availableParallelism, loadavg, release } from 'node:os';
 import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { activePairs } from '../keepalived/comparison.js';
 import { UsageError, type Bench } from './bench.js';
+import { bondPortsBench } from './bond-ports.js';
 import { busyHostBench } from './busy-host.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
@@ -49,6 +50,7 @@ import { linkQualityBench } from './link-quality/bench.js';
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
+  'bond-ports': bondPortsBench,
   takeover: takeoverBench,
   quorums: quorumsBench,
   duel: duelBench,

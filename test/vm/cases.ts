@@ -1,4 +1,5 @@
 /** Lists all virtual machine test cases, with the fast ones first. */
+import { BOND_PORTS_CASE } from './bond-ports-case.js';
 import { CARRIER_CASE } from './carrier-case.js';
 import type { RecipeCase, VmCase } from './case.js';
 import { DRBD_CASE } from './drbd-case.js';
@@ -39,6 +40,7 @@ export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   FREEZE_CASE,
   ...GATE_CASES,
   HOST_POLICY_CASE,
+  BOND_PORTS_CASE,
   DRBD_CASE,
   ...NFS_CASES,
   POSTGRESQL_CASE,

@@ -43,7 +43,7 @@ function vlanCommands(parent: string, host: number): string[] {
  * The guest's only processor is also the switch and the cables. Before Linux 6.5, all packets wait for ksoftirqd once it
  * has been woken, and three real-time engines can starve it until its queue overflows.
  */
-function prioritizePacketProcessing(): void {
+export function prioritizePacketProcessing(): void {
   const pid = execFileSync('sh', ['-c', 'grep -l ksoftirqd/0 /proc/[0-9]*/comm | cut -d/ -f3'], { encoding: 'utf8' });
   execFileSync('chrt', ['--fifo', '--pid', '50', pid.trim()]);
 }
