@@ -20,13 +20,19 @@ function describeRuns(runs: readonly ClientExperience[]): string[] {
 }
 
 function missesBudget(runs: readonly ClientExperience[]): boolean {
-  return sortedOutages(runs)[runs.length >> 1]! > OUTAGE_BUDGET_MS || runs.some(({ keptConnection }) => !keptConnection);
+  return (
+    sortedOutages(runs)[runs.length >> 1]! > OUTAGE_BUDGET_MS || runs.some(({ keptConnection }) => !keptConnection)
+  );
 }
 
 export const bondPortsBench: Bench = {
   usage: `[--only ${CONTENDERS.join(',')}] [--runs N] [--json]`,
   async run(args, log) {
-    const options = parseBenchOptions(args, { only: { type: 'string' }, runs: { type: 'string' }, json: { type: 'boolean' } });
+    const options = parseBenchOptions(args, {
+      only: { type: 'string' },
+      runs: { type: 'string' },
+      json: { type: 'boolean' },
+    });
     const contenders = parseChoiceOption('only', options.only, CONTENDERS);
     const count = parseCountOption('runs', options.runs, 3);
     const figures: Record<string, BondOutages> = {};
@@ -38,7 +44,9 @@ export const bondPortsBench: Bench = {
         figures[contender] = JSON.parse(output.trimEnd().split('\n').at(-1)!) as BondOutages;
       }
     };
-    await withVmFixture('6.1', measure, (image) => image.program('keepalived', hostProgram('keepalived'), fetchGuestTools()));
+    await withVmFixture('6.1', measure, (image) =>
+      image.program('keepalived', hostProgram('keepalived'), fetchGuestTools()),
+    );
     const rows = Object.entries(figures).flatMap(([contender, outages]) =>
       Object.entries(outages).map(([fault, runs]) => [contender, fault, ...describeRuns(runs)]),
     );

@@ -1,6 +1,20 @@
 /** Usage, in the guest: `bond-outages.js CONTENDER RUNS`. It prints what the client experiences in each fault, as one line of JSON. */
 import { advertIntervalSeconds, Keepalived } from '../../bench/keepalived.js';
-import { ACTIVE_BACKUP, activeNodes, dropFrames, NODES, observeClient, PORT_FAULTS, restoreActivePorts, ROUTER, VIRTUAL_IP, waitUntilServed, withBaton, withBondSite, type ClientExperience } from './bond-site.js';
+import {
+  ACTIVE_BACKUP,
+  activeNodes,
+  dropFrames,
+  NODES,
+  observeClient,
+  PORT_FAULTS,
+  restoreActivePorts,
+  ROUTER,
+  VIRTUAL_IP,
+  waitUntilServed,
+  withBaton,
+  withBondSite,
+  type ClientExperience,
+} from './bond-site.js';
 
 export type BondOutages = Record<string, ClientExperience[]>;
 export type BondContender = keyof typeof CONTENDERS;
@@ -16,14 +30,22 @@ async function measure(): Promise<BondOutages> {
     for (const fault of [...PORT_FAULTS, 'uplink'] as const) {
       await restoreActivePorts();
       const [node] = await activeNodes();
-      const inject = (): Promise<void> => (fault === 'uplink' ? dropFrames(['uplink'], 'dead') : dropFrames([`${node}-eth0`], fault));
+      const inject = (): Promise<void> =>
+        fault === 'uplink' ? dropFrames(['uplink'], 'dead') : dropFrames([`${node}-eth0`], fault);
       (outages[fault] ??= []).push(await observeClient(inject));
     }
   return outages;
 }
 
 async function measureKeepalived(nic: string): Promise<BondOutages> {
-  const daemons = NODES.map((node, rank) => new Keepalived({ node, namespace: node, folder: `/var/lib/${node}`, rank, nic }, advertIntervalSeconds(NODE_TIMEOUT_MS), [VIRTUAL_IP]));
+  const daemons = NODES.map(
+    (node, rank) =>
+      new Keepalived(
+        { node, namespace: node, folder: `/var/lib/${node}`, rank, nic },
+        advertIntervalSeconds(NODE_TIMEOUT_MS),
+        [VIRTUAL_IP],
+      ),
+  );
   for (const daemon of daemons) daemon.start();
   try {
     await waitUntilServed();
@@ -34,7 +56,8 @@ async function measureKeepalived(nic: string): Promise<BondOutages> {
 }
 
 const CONTENDERS = {
-  baton: (): Promise<BondOutages> => withBondSite(ACTIVE_BACKUP, 'plain', (nic) => withBaton(nic, { bondPorts: 'steer' }, measure)),
+  baton: (): Promise<BondOutages> =>
+    withBondSite(ACTIVE_BACKUP, 'plain', (nic) => withBaton(nic, { bondPorts: 'steer' }, measure)),
   'keepalived-miimon': (): Promise<BondOutages> => withBondSite(ACTIVE_BACKUP, 'plain', measureKeepalived),
   'keepalived-arp': (): Promise<BondOutages> => withBondSite(ARP_MONITOR, 'plain', measureKeepalived),
 };

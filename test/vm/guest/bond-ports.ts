@@ -4,7 +4,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { runIpBatch, runOrThrow } from '../../../drivers/namespaces/shell.js';
 import { poll } from '../../kit/wait.js';
-import { ACTIVE_BACKUP, activeNodes, activePortOf, dropFrames, LACP, NODES, observeClient, PATIENCE, PORT_FAULTS, PORTS, repairSwitches, restoreActivePorts, withBaton, withBondSite, type BatonOptions, type Daemons, type Layout, type PortFault } from './bond-site.js';
+import {
+  ACTIVE_BACKUP,
+  activeNodes,
+  activePortOf,
+  dropFrames,
+  LACP,
+  NODES,
+  observeClient,
+  PATIENCE,
+  PORT_FAULTS,
+  PORTS,
+  repairSwitches,
+  restoreActivePorts,
+  withBaton,
+  withBondSite,
+  type BatonOptions,
+  type Daemons,
+  type Layout,
+  type PortFault,
+} from './bond-site.js';
 import { advertiseSwitchPorts } from './cluster.js';
 
 /** This is longer than any verdict on a port takes while a peer runs. */
@@ -35,7 +54,10 @@ function leavesActivePort(fault: PortFault): Case {
   return async ({ alpha, beta }) => {
     await expectPorts(alpha, /up up/);
     const { outageMs, keptConnection } = await observeClient(() => dropFrames(['alpha-eth0'], fault));
-    assert.ok(outageMs !== null && keptConnection, `${fault} port: the connection broke, with an outage of ${outageMs} ms`);
+    assert.ok(
+      outageMs !== null && keptConnection,
+      `${fault} port: the connection broke, with an outage of ${outageMs} ms`,
+    );
     assert.deepEqual([await activeNodes(), await activePortOf('alpha'), portEvents(beta)], [['alpha'], 'eth1', []]);
     await expectPorts(alpha, /failed up/);
     console.log(`  a ${fault} active port is left, with an outage of ${outageMs} ms`);
@@ -57,7 +79,8 @@ function namesSecondPort(fault: PortFault): Case {
 
 function blamesNoPort(when: string, inject: Case, repair: Case = repairSwitches): Case {
   return async (daemons) => {
-    const read = (): Promise<unknown> => Promise.all(NODES.map(async (node) => [await activePortOf(node), portEvents(daemons[node])]));
+    const read = (): Promise<unknown> =>
+      Promise.all(NODES.map(async (node) => [await activePortOf(node), portEvents(daemons[node])]));
     await expectPorts(daemons.alpha, /up up/);
     const before = await read();
     await inject(daemons);
@@ -71,12 +94,21 @@ function blamesNoPort(when: string, inject: Case, repair: Case = repairSwitches)
 
 /** The uplink's end on `core` is isolated too, so that each port still reaches the router, but no other port. */
 function isolatePorts(state: 'on' | 'off'): Promise<void> {
-  return runIpBatch('switch', [...SWITCH_PORTS, 'downlink'].map((port) => `link set dev ${port} type bridge_slave isolated ${state}`));
+  return runIpBatch(
+    'switch',
+    [...SWITCH_PORTS, 'downlink'].map((port) => `link set dev ${port} type bridge_slave isolated ${state}`),
+  );
 }
 
 const routerDies = blamesNoPort('the router dies', () => dropFrames(['router-eth0'], 'dead'));
-const pollsAreFiltered = blamesNoPort('the switch filters polls', () => dropFrames(SWITCH_PORTS, 'dead', 'meta protocol { 0x88b5, 0x88b6 }'));
-const portsAreIsolated = blamesNoPort('the switch isolates its ports', () => isolatePorts('on'), () => isolatePorts('off'));
+const pollsAreFiltered = blamesNoPort('the switch filters polls', () =>
+  dropFrames(SWITCH_PORTS, 'dead', 'meta protocol { 0x88b5, 0x88b6 }'),
+);
+const portsAreIsolated = blamesNoPort(
+  'the switch isolates its ports',
+  () => isolatePorts('on'),
+  () => isolatePorts('off'),
+);
 const peerDies = blamesNoPort('the peer dies', async ({ beta }) => {
   await beta.end('SIGKILL');
   await dropFrames(['beta-eth0', 'beta-eth1'], 'dead');
@@ -85,7 +117,10 @@ const peerDies = blamesNoPort('the peer dies', async ({ beta }) => {
 async function acceptsOldPeer({ alpha, beta }: Daemons): Promise<void> {
   await sleep(QUIET_MS);
   await expectPorts(alpha, /up/);
-  assert.deepEqual((await beta.status())!.nics[0]!.ports!.map(({ health }) => health), [undefined, undefined]);
+  assert.deepEqual(
+    (await beta.status())!.nics[0]!.ports!.map(({ health }) => health),
+    [undefined, undefined],
+  );
   assert.deepEqual([portEvents(alpha), await activeNodes()], [[], ['alpha']]);
   console.log('  no port is blamed beside a daemon of 0.7.0');
 }
@@ -94,7 +129,10 @@ async function showsSwitchPorts({ alpha }: Daemons): Promise<void> {
   advertiseSwitchPorts();
   await sleep(2500);
   const ports = (await alpha.status())!.nics[0]!.link?.ports;
-  assert.deepEqual(PORTS.map((port) => ports?.[port]?.neighbor?.port), ['alpha-eth0', 'alpha-eth1']);
+  assert.deepEqual(
+    PORTS.map((port) => ports?.[port]?.neighbor?.port),
+    ['alpha-eth0', 'alpha-eth1'],
+  );
   console.log('  each port has its switch port from LLDP');
 }
 
@@ -125,7 +163,12 @@ const SITES: Record<string, [bond: string, Layout, BatonOptions, Case[]]> = {
   plain: [ACTIVE_BACKUP, 'plain', STEER, [...STEERING, routerDies, pollsAreFiltered, portsAreIsolated, peerDies]],
   vlan: [ACTIVE_BACKUP, 'vlan', STEER, [...STEERING, survivesKilledDaemon]],
   bridge: [ACTIVE_BACKUP, 'bridge', { ...STEER, mac: '02:ba:73:00:00:64' }, [...STEERING, showsSwitchPorts]],
-  lacp: [LACP, 'plain', {}, [...PORT_FAULTS.map(namesSecondPort), routerDies, pollsAreFiltered, namesPortOutsideAggregate, peerDies]],
+  lacp: [
+    LACP,
+    'plain',
+    {},
+    [...PORT_FAULTS.map(namesSecondPort), routerDies, pollsAreFiltered, namesPortOutsideAggregate, peerDies],
+  ],
   'old-peer': [ACTIVE_BACKUP, 'vlan-aware-bridge', OLD_PEER, [acceptsOldPeer, namesSecondPort('dead')]],
   'lacp-old-peer': [LACP, 'vlan-aware-bridge', OLD_PEER, [acceptsOldPeer, namesSecondPort('mute')]],
 };

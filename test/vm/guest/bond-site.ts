@@ -37,7 +37,11 @@ const LAYOUTS = {
   plain: { nic: 'bond0', isTagged: false, commands: [] },
   vlan: { nic: 'bond0.7', isTagged: true, commands: [addVlan('bond0')] },
   bridge: { nic: 'vmbr0', isTagged: false, commands: addBridge() },
-  'vlan-aware-bridge': { nic: 'vmbr0.7', isTagged: true, commands: [...addBridge('vlan_filtering 1'), addVlan('vmbr0')] },
+  'vlan-aware-bridge': {
+    nic: 'vmbr0.7',
+    isTagged: true,
+    commands: [...addBridge('vlan_filtering 1'), addVlan('vmbr0')],
+  },
 };
 export type Layout = keyof typeof LAYOUTS;
 
@@ -105,7 +109,11 @@ async function buildHosts(bond: string, layout: Layout): Promise<void> {
       `address add 10.77.0.${HOST_NUMBERS[node]}/24 dev ${nic}`,
     ]);
     if (layout !== 'vlan-aware-bridge') continue;
-    await runOrThrow('bridge', ['-n', node, '-batch', '-'], 'vlan add dev bond0 vid 2-20\nvlan add dev vmbr0 vid 7 self\n');
+    await runOrThrow(
+      'bridge',
+      ['-n', node, '-batch', '-'],
+      'vlan add dev bond0 vid 2-20\nvlan add dev vmbr0 vid 7 self\n',
+    );
   }
 }
 
@@ -129,10 +137,16 @@ export async function withBondSite<T>(bond: string, layout: Layout, use: (nic: s
 export type Daemons = Record<NodeName, DaemonProcess>;
 
 /** Runs batond with the default timing on both nodes. An error of `use` gets the ends of their logs. */
-export async function withBaton<T>(nic: string, { bondPorts, mac, programOfBeta }: BatonOptions, use: (daemons: Daemons) => Promise<T>): Promise<T> {
+export async function withBaton<T>(
+  nic: string,
+  { bondPorts, mac, programOfBeta }: BatonOptions,
+  use: (daemons: Daemons) => Promise<T>,
+): Promise<T> {
   const folder = mkdtempSync('/var/lib/bonds-');
   const [config, key] = [`${folder}/cluster.yaml`, `${folder}/key`];
-  const netsOf = (node: NodeName): object => ({ public: { primary: nic, address: [`10.77.0.${HOST_NUMBERS[node]}/24`] } });
+  const netsOf = (node: NodeName): object => ({
+    public: { primary: nic, address: [`10.77.0.${HOST_NUMBERS[node]}/24`] },
+  });
   const cluster = {
     cluster: 'bonds',
     key,
@@ -144,7 +158,8 @@ export async function withBaton<T>(nic: string, { bondPorts, mac, programOfBeta 
   };
   writeFileSync(key, 'ba'.repeat(32), { mode: 0o600 });
   writeFileSync(config, JSON.stringify(cluster));
-  const daemonOn = (node: NodeName): DaemonProcess => new DaemonProcess({ node, namespace: node, folder: `${folder}/${node}`, config });
+  const daemonOn = (node: NodeName): DaemonProcess =>
+    new DaemonProcess({ node, namespace: node, folder: `${folder}/${node}`, config });
   const daemons = { alpha: daemonOn('alpha'), beta: daemonOn('beta') };
   if (programOfBeta) daemons.beta.program = programOfBeta;
   try {
@@ -177,7 +192,9 @@ export async function activePortOf(node: NodeName): Promise<string | undefined> 
 /** Makes switch ports drop the frames that match. By default, those are all but LACP's own. */
 export function dropFrames(switchPorts: string[], fault: PortFault, match = 'ether type != 0x8809'): Promise<void> {
   const chains = switchPorts.flatMap((port) =>
-    FAULT_HOOKS[fault].map((hook) => `chain ${port}-${hook} { type filter hook ${hook} device "${port}" priority 0; ${match} drop; };`),
+    FAULT_HOOKS[fault].map(
+      (hook) => `chain ${port}-${hook} { type filter hook ${hook} device "${port}" priority 0; ${match} drop; };`,
+    ),
   );
   return loadNftRules('switch', `table netdev faults { ${chains.join(' ')} }`);
 }

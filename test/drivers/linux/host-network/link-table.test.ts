@@ -1,5 +1,7 @@
 /** Tests how the ports of bonds and teams are derived from netlink notifications. */
 import { describe, expect, it } from 'vitest';
+import { observeBond } from '../../../../drivers/linux/host-network/bond-observation.js';
+import type { BridgeVlanRange } from '../../../../drivers/linux/netlink/bridge-vlans.js';
 import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
 import { decodeLink, type Link } from '../../../../drivers/linux/netlink/link.js';
 import { attribute, attributeString } from '../../../../drivers/linux/netlink/message.js';
@@ -105,4 +107,51 @@ describe('IFLA_LINKINFO of a port (if_link.h; drivers/net/bonding/bond_netlink.c
       expect(decoded(kind, state, mii)).toBe(wanted);
     },
   );
+});
+
+describe('the bond beneath a NIC', () => {
+  const bond: Partial<Link> = { kind: 'bond', bond: { mode: 'lacp', hasArpMonitor: false }, aggregator: 1 };
+  const bridge: Partial<Link> = { kind: 'bridge' };
+  const aware: Partial<Link> = { kind: 'bridge', filtersVlans: true };
+  const vlan = (vlanId: number): Partial<Link> => ({ kind: 'vlan', vlanId });
+  const native = (id: number): BridgeVlanRange => ({ first: id, last: id, isPvid: true, isUntagged: true });
+  const trunk: BridgeVlanRange = { first: 1, last: 20, isPvid: false, isUntagged: false };
+  const untestable = { isUntestable: true };
+
+  it.each<[why: string, above: Partial<Link>[], portVlans: BridgeVlanRange[], expected: object]>([
+    ['a bridge adds no tag', [bridge], [], {}],
+    ['a VLAN above the bridge', [vlan(7), bridge], [], { vlan: 7 }],
+    ['a VLAN below the bridge', [bridge, vlan(7)], [], { vlan: 7 }],
+    ['a VLAN-aware bridge keeps the tag on a trunk', [vlan(7), aware], [trunk], { vlan: 7 }],
+    ["it removes the tag of the bond's native VLAN", [vlan(7), aware], [native(7)], {}],
+    ['it adds the tag of its own native VLAN', [aware], [trunk], { vlan: 1 }],
+    ['the bond is not in the VLAN', [vlan(21), aware], [trunk], untestable],
+    ['frames leave untagged, but return in another VLAN', [aware], [{ ...native(1), isPvid: false }], untestable],
+    ['two tags', [vlan(7), vlan(8)], [], untestable],
+    ['an 802.1ad tag', [{ ...vlan(7), hasServiceTags: true }], [], untestable],
+  ])('%s', (_why, above, portVlans, expected) => {
+    const stack = [...above, bond].map((more, i) =>
+      link(i + 1, more.kind!, { ...more, below: i + 2, ...(above[i - 1]?.kind === 'bridge' && { master: i }) }),
+    );
+    const table = tableOf(...stack, link(9, 'eth0', { master: stack.length }));
+    expect(observeBond(table, stack[0]!, ({ kind }) => (kind === 'bridge' ? [native(1)] : portVlans))).toEqual({
+      bond: { name: 'bond', ...bond.bond, ...expected },
+      portIfindexes: { eth0: 9 },
+    });
+  });
+
+  it('a bridge with two bonds has no ports', () => {
+    const table = tableOf(link(1, 'br0', bridge), ...[2, 3].map((i) => link(i, `bond${i}`, { ...bond, master: 1 })));
+    expect(table.lagPorts(table.get(1)!)).toBeUndefined();
+  });
+
+  it.each<[why: string, port: Partial<Link>, isOutside: true | undefined]>([
+    ['distributes in the active aggregator', { bondPort: 'active', aggregator: 1 }, undefined],
+    ['does not distribute', { bondPort: 'backup', aggregator: 1 }, true],
+    ['is in another aggregator', { bondPort: 'active', aggregator: 2 }, true],
+    ['is down', { bondPort: 'down' }, undefined],
+  ])('an LACP port that %s', (_why, port, isOutside) => {
+    const table = tableOf(link(1, 'bond0', bond), link(2, 'eth0', { ...port, master: 1 }));
+    expect(table.lagPorts(table.get(1)!)![0]!.isOutsideAggregate).toBe(isOutside);
+  });
 });
