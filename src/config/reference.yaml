@@ -120,8 +120,8 @@ nodes:
     # NETWORK.primary: The interface that has the addresses in normal operation.
     # NETWORK.standby: Interfaces that take over the addresses when the primary interface fails. One interface can be
     #   the standby for several networks on the same layer 2 segment. Free standbys are used first, and one standby
-    #   serves several networks if necessary. Such networks must have the same `bondPorts`, `failureDetection`, `upDelay`, `flapMax`
-    #   and `flapWindow`.
+    #   serves several networks if necessary. Such networks must have the same `bondPorts`, `failureDetection`,
+    #   `upDelay`, `flapMax` and `flapWindow`.
     # NETWORK.address: The node's own (stationary) addresses, which move only between the node's interfaces. Heartbeats
     #   are sent to these addresses. If they are listed, a node that boots with a failed primary interface can configure
     #   them on a standby. Default: baton learns the addresses from the interface.
