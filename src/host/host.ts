@@ -36,7 +36,7 @@ export interface HostNic {
    * A bond's monitoring settings: its carrier check interval and ARP probe interval (0 means disabled), and its delay
    * after a carrier loss.
    */
-  bond?: { miimonMs: number; arpIntervalMs: number; downDelayMs: number };
+  bond?: { miimonMs: number; arpIntervalMs: number; downDelayMs: number; isActiveBackup?: true };
   /** The parent NIC of a VLAN, macvlan or ipvlan. */
   below?: string;
   /** This is set for a veth whose other end is in the same network namespace. */
@@ -86,6 +86,7 @@ function parseBondSettings(linkinfo: IpLinkJson['linkinfo']): HostNic['bond'] {
     miimonMs: numberOf('miimon'),
     arpIntervalMs: numberOf('arp_interval'),
     downDelayMs: numberOf('downdelay'),
+    ...(data['mode'] === 'active-backup' && { isActiveBackup: true }),
   };
 }
 

@@ -17,6 +17,7 @@ import { diagnoseEnabledKeepalived, diagnoseKeepalived } from './keepalived.js';
 import { diagnoseLeftoverGate } from './leftover-gate.js';
 import { diagnoseKeyRotation } from './key-rotation.js';
 import { diagnoseMissingTargets } from './ping-targets.js';
+import { diagnoseSteering, diagnoseUnheardPorts } from './bonds.js';
 import { diagnoseSharedSwitches } from './switches.js';
 import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 import { shellWord } from '../../config/shell-quote.js';
@@ -329,6 +330,8 @@ export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
     diagnoseNodeTimeout,
     diagnoseSharedSwitches,
     diagnoseMissingTargets,
+    diagnoseSteering,
+    diagnoseUnheardPorts,
     diagnoseVoters,
     diagnoseCluster,
     settings,

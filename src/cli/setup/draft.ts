@@ -6,6 +6,7 @@ import { subnetCidr } from '../../config/values/address.js';
 import type { Cluster, ClusterNode, IpPrefix, Package } from '../../config/cluster.js';
 import { assertNodeNameNotReserved } from '../../config/rules/reserved-names.js';
 import { ConfigEditor } from '../../config/editor.js';
+import { describeObstacle, STEERING_BENEFIT } from '../../host/network/bond-steering.js';
 import type { PauseCause } from '../../host/pause-cause.js';
 import { CommandFailure } from '../command.js';
 import { toleratePauses } from './pause-tolerance.js';
@@ -77,6 +78,34 @@ export function networkName(net: DiscoveredNet, nets: readonly DiscoveredNet[]):
   return role === 'private' || number > 1 ? `${role}${number}` : role;
 }
 
+/** Returns why a new file does not let baton steer the network's bond, or null if it does. */
+function whyNotSteered(net: DiscoveredNet, nets: readonly DiscoveredNet[]): string | null {
+  const { steering, gateway, standby } = net;
+  if (steering?.obstacle) return describeObstacle(steering);
+  if (gateway === undefined) return 'the network has no ping target';
+  const sharesStandby = nets.some((other) => other !== net && other.standby.some((nic) => standby.includes(nic)));
+  return sharesStandby ? 'the networks that share its standby interface would need that setting too' : null;
+}
+
+function steeringNotes(net: DiscoveredNet, nets: readonly DiscoveredNet[]): string[] {
+  if (net.steering === undefined) return [];
+  const subject = `network ${networkName(net, nets)}`;
+  const why = whyNotSteered(net, nets);
+  return why === null
+    ? [
+        `${subject} is on the bond ${net.steering.bond} and has bondPorts: steer, so ${STEERING_BENEFIT}; to have a bad port only reported, remove that key`,
+      ]
+    : [`bondPorts: steer was not set on ${subject}, because ${why}`];
+}
+
+/** The setting applies to all nodes, so a joining host does not change it. */
+function joinedSteeringNotes({ nets }: Cluster, name: string, { steering }: DiscoveredNet): string[] {
+  if (!steering?.obstacle || nets.find((net) => net.name === name)?.bondPorts !== 'steer') return [];
+  return [
+    `network ${name} has bondPorts: steer, but on this host ${describeObstacle(steering)}; to have bad ports only reported, on all nodes, remove that key`,
+  ];
+}
+
 /** Returns the notes on the host and on the networks of a new file. */
 export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
   const withoutTarget = nets.filter((net) => net.gateway === undefined && !isDedicated(net, nets));
@@ -84,7 +113,7 @@ export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
     (net) =>
       `network ${networkName(net, nets)} has no ping target; with one, a silent fault of ${net.primary} also causes a failover while the network is quiet, or if it affects only one direction, and if the network splits, the packages move to the target's side automatically; choose a device that is always on, such as a switch, and add to that network under nets: targets: [ADDRESS]`,
   );
-  return [...nets.flatMap((net) => net.notes), ...notes, ...advice];
+  return [...nets.flatMap((net) => [...net.notes, ...steeringNotes(net, nets)]), ...notes, ...advice];
 }
 
 /** Fills an empty file with the settings of a cluster whose only node is this host. */
@@ -104,6 +133,7 @@ export function describeHost(
     const settings = {
       heartbeat: isDedicated(net, nets) ? 'private' : 'public',
       ...(gateway && { targets: [gateway] }),
+      ...(net.steering && whyNotSteered(net, nets) === null && { bondPorts: 'steer' }),
     };
     file.set(['nets', networkName(net, nets)], settings, {
       isLine: true,
@@ -168,7 +198,7 @@ export function addNodeToConfig(
     else {
       putNet(file, node, name, net);
       joined.add(name);
-      more.push(...net.notes);
+      more.push(...net.notes, ...joinedSteeringNotes(cluster, name, net));
     }
   }
   for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no interface on network ${name}`);

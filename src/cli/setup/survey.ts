@@ -5,6 +5,7 @@
 import { prefixContains, isHostPrefix, subnetCidr } from '../../config/values/address.js';
 import type { IpPrefix } from '../../config/cluster.js';
 import type { DefaultGateway, HostNic } from '../../host/host.js';
+import { assessSteering, type BondSteering } from '../../host/network/bond-steering.js';
 
 export interface DiscoveredNet {
   primary: string;
@@ -20,6 +21,8 @@ export interface DiscoveredNet {
   isUplink?: boolean;
   isLeased?: boolean;
   hasVirtualIp?: boolean;
+  /** Present if the network is on an active-backup bond. */
+  steering?: BondSteering;
   /** Notes that matter only if this network is used. */
   notes: string[];
 }
@@ -116,6 +119,7 @@ export function surveyHostNetworks(
         `the gateway ${routers[0]!} is outside the first subnet of ${primary.nic}, so it was not made a ping target`,
       );
     const standby = isLeased ? [] : beside.map(({ nic }) => nic);
+    const steering = assessSteering([primary.nic, ...standby], host);
     const isUplink = routers.length > 0;
     return {
       primary: primary.nic,
@@ -124,6 +128,7 @@ export function surveyHostNetworks(
       ...(gateway && { gateway }),
       isUplink,
       isLeased,
+      ...(steering && { steering }),
       notes: netNotes,
     };
   });

@@ -3,6 +3,7 @@ import { isLinkLocal } from '../../core/wire/ip.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
 import type { Cluster, Net, IpPrefix } from '../cluster.js';
 import { warnArgumentsInCheckPaths, warnChecksOfOneNode, warnChecksThatPassOnReplicas } from './check-rules.js';
+import { warnIneffectiveSteering } from './bond-rules.js';
 import { findDnsWarnings } from './dns-rules.js';
 import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
@@ -248,6 +249,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...checkAdvertisedPrefixLengths(cluster),
     ...checkRouteResources(cluster),
     ...warnUnusedLayer2Settings(cluster),
+    ...warnIneffectiveSteering(cluster),
     ...warnMacAging(cluster),
     ...warnMacFollowWithoutStandby(cluster),
     ...findStorageWarnings(cluster),

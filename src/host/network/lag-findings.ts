@@ -14,15 +14,21 @@ const DEPTH_MAX = 8;
 /** The longest acceptable time for a bond to detect a failure, because most clients do not wait longer for a reply. */
 const DETECTION_MAX_MS = 1000;
 
-/** Returns the physical NIC, bond or team at the bottom of a stack of VLANs. */
-export function deviceUnderlyingVlans(nic: HostNic, host: readonly HostNic[]): HostNic {
-  let at = nic;
-  for (let depth = 0; at.below !== undefined && depth < DEPTH_MAX; depth++) {
-    const below = host.find((it) => it.nic === at.below);
-    if (below === undefined) break;
-    at = below;
-  }
-  return at;
+/** Returns the device at the bottom of a stack of VLANs. A bridge is followed only if it leads to exactly one bond or team. */
+export function deviceUnderlyingVlans(nic: HostNic, host: readonly HostNic[], depth: number = 0): HostNic {
+  if (depth >= DEPTH_MAX) return nic;
+  const below = host.find((it) => it.nic === nic.below);
+  if (below !== undefined) return deviceUnderlyingVlans(below, host, depth + 1);
+  if (nic.kind !== 'bridge') return nic;
+  const lags = portsOf(nic, host)
+    .map((port) => deviceUnderlyingVlans(port, host, depth + 1))
+    .filter(({ kind = '' }) => LAG_KINDS.includes(kind));
+  return lags.length === 1 ? lags[0]! : nic;
+}
+
+function isOnBridge({ kind, below }: HostNic, host: readonly HostNic[], depth: number = 0): boolean {
+  const parent = depth < DEPTH_MAX ? host.find(({ nic }) => nic === below) : undefined;
+  return kind === 'bridge' || (parent !== undefined && isOnBridge(parent, host, depth + 1));
 }
 
 /** Checks a bond's link monitoring. Without it, the bond counts as up even with all of its cables unplugged. */
@@ -98,7 +104,14 @@ function checkSharedDevice(nics: readonly HostNic[], host: readonly HostNic[], a
     const twin = nics.slice(0, i).find((other) => deviceUnderlyingVlans(other, host) === bottom);
     if (twin === undefined) return;
     const text = `${twin.nic} and ${nic.nic} both depend on ${bottom.nic}, so they would fail together`;
-    add(nic.nic, 'same-card', 'error', text, 'use a standby on a different physical interface');
+    const isBehindBridge = bottom.kind !== 'bridge' && [nic, twin].some((it) => isOnBridge(it, host));
+    add(
+      nic.nic,
+      'same-card',
+      isBehindBridge ? 'warning' : 'error',
+      text,
+      'use a standby on a different physical interface',
+    );
   });
 }
 
@@ -112,11 +125,14 @@ export function checkBondsAndTeams(
   const add: Add = (nic, what, severity, text, fix) =>
     void found.push({ nic, net: net.net, what, severity, text, fix });
   const nics = [net.primary, ...net.standby].flatMap((name) => host.find(({ nic }) => nic === name) ?? []);
+  // A bridge may have other ways out than its bond, so a flaw of that bond must not keep batond from starting.
+  const warn: Add = (nic, what, _severity, text, fix) => add(nic, what, 'warning', text, fix);
   const bottoms = new Set(nics.map((nic) => deviceUnderlyingVlans(nic, host)));
   for (const lag of bottoms) {
     if (!LAG_KINDS.includes(lag.kind ?? '')) continue;
-    checkBondMonitoring(lag, add);
-    checkPortCount(lag, host, add);
+    const isDirect = nics.some((nic) => deviceUnderlyingVlans(nic, host) === lag && !isOnBridge(nic, host));
+    checkBondMonitoring(lag, isDirect ? add : warn);
+    checkPortCount(lag, host, isDirect ? add : warn);
     checkSingleSwitch(lag, cluster, node, host, net, add);
   }
   checkSharedDevice(nics, host, add);

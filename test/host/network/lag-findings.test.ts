@@ -2,6 +2,10 @@ import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { checkHostInterfaces } from '../../../src/host/host-findings.js';
 import { parseHostNics } from '../../../src/host/host.js';
+import { diagnoseSteering } from '../../../src/cli/doctor/bonds.js';
+import { addNodeToConfig, draftNewConfig } from '../../../src/cli/setup/draft.js';
+import { surveyHostNetworks } from '../../../src/cli/setup/survey.js';
+import { findConfigWarnings } from '../../../src/config/rules/warnings.js';
 
 type IpJson = Record<string, unknown>;
 
@@ -79,4 +83,47 @@ test('the host check warns if the configuration puts a bond and its standby NIC 
   const [finding] = check(host, 'bond0', 'eth9', 'switches: { left: [alpha.bond0, alpha.eth9] }');
   expect(finding).toMatch(/^warning one-switch: all ports of bond0 and .* are connected to switch left/);
   expect(check(host, 'bond0', 'eth9', 'switches: { left: [alpha.bond0], right: [alpha.eth9] }')).toEqual([]);
+});
+
+const bridged = (data: IpJson, local = inet.local): IpJson[] => [
+  nic(5, 'br0', { linkinfo: { info_kind: 'bridge' }, addr_info: [{ ...inet, local }] }),
+  bond(data, { master: 'br0' }),
+  port(1),
+  port(2),
+];
+const GUEST = nic(6, 'tap0', { master: 'br0' });
+const surveyOf = (host: IpJson[], gateways = [{ nic: 'br0', address: '10.77.0.254' }]) =>
+  surveyHostNetworks(parseHostNics(host), [], gateways);
+
+test('the bond under a bridge is checked, but does not keep batond from starting', () => {
+  expect(check([...bridged({ miimon: 0 }), STANDBY], 'br0')).toEqual([expect.stringMatching(/^warning bond-blind/)]);
+});
+
+test.each([
+  { why: 'nothing speaks against it', host: bridged(MII_MONITORED), setting: 'steer', note: /has bondPorts: steer/ },
+  { why: 'guests are not announced', host: [...bridged(MII_MONITORED), GUEST], note: /not set.*guests/ },
+  { why: 'the kernel steers', host: bridged({ arp_interval: 200 }), note: /not set.*ARP monitor/ },
+  { why: 'nothing verifies a trial', host: bridged(MII_MONITORED), gateways: [], note: /not set.*ping target/ },
+  { why: 'LACP has no backup', host: bridged({ mode: '802.3ad' }), note: /^$/ },
+])('a new file and the doctor agree on steering: $why', ({ host, gateways, setting, note }) => {
+  const { text, notes } = draftNewConfig('shop', '/k', 'alpha', surveyOf(host, gateways));
+  expect(parseCluster(text).nets[0]!.bondPorts).toBe(setting);
+  expect(notes.filter((it) => it.includes('bondPorts')).join()).toMatch(note);
+  const cluster = parseCluster(text.replace('steer', 'watch'));
+  const found = diagnoseSteering({ cluster, self: cluster.nodes[0]!, host: parseHostNics(host) });
+  expect(found.map(({ what }) => what)).toEqual(setting ? ['bond-not-steered'] : []);
+});
+
+test('steering is questioned when a host with guests joins, and when the ping target is removed', () => {
+  const { text } = draftNewConfig('shop', '/k', 'alpha', surveyOf(bridged(MII_MONITORED)));
+  const joined = addNodeToConfig(
+    text,
+    parseCluster(text),
+    'beta',
+    surveyOf([...bridged(MII_MONITORED, '10.77.0.2'), GUEST]),
+  );
+  expect(joined!.notes.join()).toMatch(/has bondPorts: steer, but .*guests/);
+  const isWarned = (file: string) =>
+    findConfigWarnings(parseCluster(file)).some(({ path }) => path.at(-1) === 'bondPorts');
+  expect([text, text.replace(/targets: \[.*?\],/, '')].map(isWarned)).toEqual([false, true]);
 });
