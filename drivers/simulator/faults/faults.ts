@@ -64,7 +64,9 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       return drop(cableAt(network, fault.at), fault.direction);
     case 'bind-port': {
       const cable = cableAt(network, fault.at);
-      cable.bound = nicAt(network, fault.at).nic.mac;
+      const { nics } = getOrThrow(network.hosts, fault.at.node, 'node');
+      const bond = [...nics.values()].find(({ lag }) => lag?.ports.some(({ name }) => name === fault.at.nic));
+      cable.bound = (bond ?? nicAt(network, fault.at).nic).mac;
       return () => (cable.bound = null);
     }
     case 'source-guard': {

@@ -7,12 +7,13 @@ import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
-import { nicDetailText, peerNicDetailText } from '../../render/text/links-text.js';
+import { nicDetailText, peerNicDetailText, portDetailText } from '../../render/text/links-text.js';
 import { isoTimeConverter } from '../output/status-document.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 import {
   eventsAboutSubject,
+  findBondPort,
   findPeerNic,
   resolveOwnNicName,
   resolveVirtualIpToPackageName,
@@ -53,7 +54,7 @@ export default class Why extends BatonCommand {
   static override args = {
     subject: Args.string({
       description:
-        'Name of a package, node, interface (NIC or NODE/NIC) or network, a virtual IP, or the word "arbiter" or "key"',
+        'Name of a package, node, network, interface or bond port (NIC or NODE/NIC), a virtual IP, or the word "arbiter" or "key"',
       required: true,
     }),
   };
@@ -69,7 +70,11 @@ export default class Why extends BatonCommand {
       journal: await control.journal(),
     }));
     const { status } = daemon;
-    const subject = resolveVirtualIpToPackageName(resolveOwnNicName(args.subject, status), status);
+    const views = findBondPort(args.subject, status);
+    const [port] = views;
+    if (port) for (const line of portDetailText(views, status, paint)) this.log(line);
+    if (port && port.node !== status.node) return { subject: args.subject, avoided: [], decisions: [], earlier: [] };
+    const subject = port?.nic ?? resolveVirtualIpToPackageName(resolveOwnNicName(args.subject, status), status);
     const remote = findPeerNic(subject, status);
     if (remote !== null) {
       for (const line of peerNicDetailText(remote.peer, remote.nic, status, paint)) this.log(line);
@@ -79,13 +84,15 @@ export default class Why extends BatonCommand {
     const nic = status.nics.find(({ name }) => name === subject);
     // If the subject is a NIC, include the decisions about its network, because the active NIC is chosen per network.
     const decisions = status.decisions
-      .filter((it) => it.subject === subject || it.subject === nic?.net)
+      .filter(
+        (it) => it.subject === subject || it.subject === nic?.net || views.some(({ owner }) => owner === it.subject),
+      )
       .sort((a, b) => a.at - b.at);
     const pkg = status.packages.find(({ name }) => name === subject);
     const known = [status.nics, status.nets, status.packages].flatMap((them) => them.map(({ name }) => name));
     known.push(status.node, ...status.peers.map(({ node }) => node));
     if (status.membership?.arbiter !== undefined) known.push('arbiter');
-    known.push('key');
+    known.push('key', ...status.nics.flatMap(({ ports = [] }) => ports.map((it) => it.nic)));
     for (const { node, nicHealth = {} } of status.peers)
       known.push(...Object.keys(nicHealth).map((name) => `${node}/${name}`));
     const peer = status.peers.find(({ node }) => node === subject);

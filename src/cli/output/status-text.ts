@@ -12,7 +12,7 @@ import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
 import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
-import { nicHealthText } from '../../render/text/links-text.js';
+import { bondPortText, nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
@@ -29,13 +29,7 @@ function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer): string {
     parts.push(paint.warn(`locked by ${nic.locked.owner} (${nic.locked.reason}${until})`));
   }
   if (nic.ready) parts.push(nic.ready.ok ? 'ready' : paint.bad(`not ready: ${nic.ready.why.join(', ')}`));
-  const lost = (nic.ports ?? []).filter(({ state }) => state === 'down').map((port) => port.nic);
-  if (nic.ports)
-    parts.push(
-      lost.length > 0
-        ? paint.warn(`port ${lost.join(', ')} down`)
-        : `ports ${nic.ports.map((port) => port.nic).join(' ')}`,
-    );
+  for (const port of nic.ports ?? []) parts.push(`port ${bondPortText(port, paint)}`);
   for (const [target, { answers, note }] of Object.entries(nic.targets)) {
     const how = note === undefined ? '' : ` (${note})`;
     parts.push(answers ? `ping target ${target} answers` : paint.warn(`ping target ${target} does not answer${how}`));

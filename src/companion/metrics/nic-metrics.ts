@@ -49,6 +49,25 @@ export const NIC_METRICS: readonly StatusMetric[] = [
     ),
   },
   {
+    name: 'baton_nic_port_active',
+    help: '1 if the bond uses this port for traffic.',
+    samples: samplesPerNic(({ bond, ports = [] }, labels) =>
+      (bond ? ports : []).map(({ nic, state, isOutsideAggregate }) => [
+        { ...labels, port: nic },
+        state === 'active' && !isOutsideAggregate,
+      ]),
+    ),
+  },
+  {
+    name: 'baton_nic_port_health',
+    help: 'The test result of a bond port that has a carrier (up, untested or failed): 1 for the current state, 0 for the others.',
+    samples: samplesPerNic(({ ports = [] }, labels) =>
+      ports.flatMap(({ nic, health }) =>
+        health ? stateSetSamples({ ...labels, port: nic }, 'health', ['up', 'untested', 'failed'], health) : [],
+      ),
+    ),
+  },
+  {
     name: 'baton_nic_received_packets_total',
     help: "Packets received on the interface, from the kernel's counter.",
     samples: valuePerNic(({ rxPackets }) => rxPackets),

@@ -139,6 +139,9 @@ function nameOf(status: NodeStatus, services: ServiceState[], fact: Fact, isAlar
         ? { ...keys, ...grace, event: 'nic-down', isShared, isOwn, ...causedOutage('network') }
         : null;
     }
+    case 'port-down':
+      // The node that reports for the cluster may run a version that knows nothing about its peers' ports.
+      return isOwn ? { key: fact.key, eventKey: fact.key, event: 'port-down', isShared: false } : null;
     case 'check-failed': {
       const keys = { key: `check ${name} on ${node}`, eventKey: isOwn ? `check ${name}` : undefined };
       return { ...keys, event: 'check-failed', isOwn, ...causedOutage('check') };

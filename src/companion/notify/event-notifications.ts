@@ -83,6 +83,7 @@ function describeEvent(
   if (event === 'package' && to === 'running') return describePackageStart(line, status, memory, seen);
   if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
   if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);
+  if (event === 'port-steered') return describeSteering(line);
   if (event === 'file') return describeConfigChange(line);
   if (event === 'fencing' && to === 'done' && line.peer !== undefined)
     return { event: 'node-fenced', node: line.peer, text: `${line.peer} was fenced by a fence agent` };
@@ -191,6 +192,19 @@ function describeProgramFailure(line: JournalLine, status: NodeStatus): Notifica
   const subject = `A program of ${name} failed on ${node}`;
   const which = program === undefined ? 'A program' : `The program ${program}`;
   return { event: 'program-died', subject, text: `${which} of ${name} failed on ${node}: ${text}`, action };
+}
+
+function describeSteering(line: JournalLine): NotificationContent {
+  const { node, from, to, cause } = line;
+  const bond = `${evidenceField(line, 'bond')} on ${node}`;
+  const subject =
+    cause === 'port-trial' ? `${bond} is changing from port ${from} to ${to}` : `${bond} keeps port ${to}`;
+  return {
+    event: 'port-steered',
+    subject,
+    text: `${subject}, because ${cause === 'port-unchanged' ? 'the kernel did not activate' : 'no ping target answered through'} ${from}`,
+    action: `For details, run \`baton why ${from}\` on ${node}.`,
+  };
 }
 
 function describeNicFailover({ node, net, from, to, cause }: JournalLine): NotificationContent {

@@ -65,6 +65,7 @@ const CHAT_HOSTS = /^(?:hooks\.slack\.com|chat\.googleapis\.com|discord(?:app)?\
  */
 const MAY_BE_EXPLAINED: readonly string[] = [
   'nic-failed-over',
+  'port-steered',
   'program-died',
   'node-fenced',
   'package-moved',

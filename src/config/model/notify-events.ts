@@ -42,6 +42,8 @@ export const NOTIFY_TOPICS = {
     warning: [
       'nic-down',
       'nic-failed-over',
+      'port-down',
+      'port-steered',
       'standby-unfit',
       'locked',
       'flapping',

@@ -71,8 +71,11 @@ function isExplainedByAbsentPeer(status: NodeStatus, { code, about }: AlarmDescr
 }
 
 /** Returns the advice for an alarm if the locator knows more than the alarm says. */
-function locatedAdvice(status: NodeStatus, { code, subject, action }: AlarmDescription): string | undefined {
+function locatedAdvice(status: NodeStatus, { code, about, subject, action }: AlarmDescription): string | undefined {
   if (code === 'node-lost') return adviseOnSilence(status, subject);
+  // A member that drops the heartbeats also drops the report of its failure.
+  if (code === 'heartbeats-blocked' && status.nics.some(({ bond }) => bond?.heardNodes?.includes(about.node ?? '')))
+    return `Run \`baton status\` on ${about.node}, because a failed member of its LACP bond has the same effect. ${action}`;
   const fault = code === 'link-degraded' ? lossFaultOf(status, `${status.node}/${subject}`) : undefined;
   return fault?.alternatives && `${locationText(fault)}. ${action}`;
 }

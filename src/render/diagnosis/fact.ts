@@ -61,7 +61,7 @@ export const STATE_KINDS = {
   'port-down': {
     per: ['node', 'nic'],
     causeRank: 3,
-    news: ['Port {nic} on {node} is down', 'Port {nic} on {node} is up again'],
+    news: ['Port {nic} on {node} is down', 'Port {nic} on {node} no longer has a known fault'],
   },
   'on-standby-nic': {
     news: ['{node} uses its standby interface for {net}', '{node} uses its primary interface for {net}'],

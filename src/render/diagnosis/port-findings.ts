@@ -1,5 +1,7 @@
 /** Finds the ports of bonds that are down or have failed, and the other findings that such a port explains. */
 import type { NodeStatus } from '../../core/status.js';
+import { describeProbableCutOff } from '../alarm/cut-off.js';
+import { serviceStates } from '../alarm/service-state.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { isPortFaulty, netsOfNic, portsOfNode, type KnownPort } from '../bond-ports.js';
 import { portReasonSuffix } from '../text/bond-words.js';
@@ -47,8 +49,16 @@ function portFinding(status: NodeStatus, port: KnownPort, ports: readonly KnownP
   return {
     ...finding,
     ...(port.mode === 'lacp' && { effect }),
+    ...(hasNetworkOutage(status, node) && { severity: 'critical' }),
     explains: (fact) => followsFromPort(status, { ...port, nets }, fact),
   };
+}
+
+function hasNetworkOutage(status: NodeStatus, node: string): boolean {
+  if (node === status.node && describeProbableCutOff(status)) return true;
+  return serviceStates(status).some(
+    (it) => it.severity === 'critical' && it.node === node && (it.cause === 'network' || it.cause === 'unreachable'),
+  );
 }
 
 function adviseOnPort({ node, nic, bond, mode, state, reason }: KnownPort, ports: readonly KnownPort[]): Advice {

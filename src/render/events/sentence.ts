@@ -4,6 +4,7 @@ import type { JournalEvent } from '../../core/event-catalog.js';
 import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { REACHABILITY_PHRASES } from '../wording/status-details.js';
 import type { JournalEntry } from '../../core/status.js';
+import { portReasonSuffix } from '../text/bond-words.js';
 import { faultObservation, locationText } from '../text/fault-text.js';
 import { drainOutcomeText } from '../text/relay-text.js';
 import { explainCause } from './causes.js';
@@ -56,7 +57,12 @@ const INTERFACES = {
       ? `Standby interface ${nic} (network ${net}) is ready for failover`
       : `Standby interface ${nic} (network ${net}) is not ready for failover${detail(fact('why'))}`,
   port: ({ nic, cause, from, to }) => `Port ${cause} of ${nic} changed from ${from} to ${to}`,
-  'port-health': ({ nic, from, to, fact }) => `Port ${fact('port')} of ${nic} changed from ${from} to ${to}`,
+  'port-health': ({ net, to, fact }) => {
+    const port = `Port ${fact('port')} of ${fact('bond')} (network ${net})`;
+    const [health, reason] = to.split(' ');
+    if (health === 'failed') return `${port} has failed${portReasonSuffix(reason)}`;
+    return health === 'up' ? `${port} passes its tests again` : `${port} now counts as untested instead of failed`;
+  },
   'port-steered': ({ to, fact, because }) => `Making ${to} the active port of ${fact('bond')}${because}`,
   'switch-started': ({ net, from, to, because }) =>
     `Moving the addresses of network ${net} from ${from} to ${to}${because}`,

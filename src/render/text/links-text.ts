@@ -3,7 +3,12 @@ import { avoidancesOf, avoidanceText } from './avoided-text.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { measuredPaths } from '../measured-paths.js';
 import { nicStateLabel } from '../events/states.js';
-import type { LagPort } from '../../core/input.js';
+import { isPortFaulty, type KnownPort } from '../bond-ports.js';
+import { adviceLines } from '../diagnosis/diagnose.js';
+import { portFindings } from '../diagnosis/port-findings.js';
+import { portReasonSuffix, portStateLabel } from './bond-words.js';
+import { formatAttachment } from './fault-text.js';
+import type { BondPortStatus } from '../../core/reporting/bond-status.js';
 import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NicCondition, NicHealth, NicStatus, NodeStatus, PeerStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
@@ -85,8 +90,29 @@ function pathTable(nic: string, status: NodeStatus, paint: Colorizer): string[] 
   return formatTable(columns, rows, paint.dim);
 }
 
-export function bondPortText({ nic, state }: LagPort, paint: Colorizer): string {
-  return `${nic} ${state === 'down' ? paint.bad(state) : state}`;
+export function bondPortText(port: BondPortStatus, paint: Colorizer): string {
+  const label = portStateLabel(port);
+  return `${port.nic} ${isPortFaulty(port) ? paint.bad(label) : label}`;
+}
+
+function bondRows(ports: readonly BondPortStatus[] | undefined, paint: Colorizer): string[] {
+  if (ports === undefined) return [];
+  const reasons = ports.filter(({ reason }) => reason).map(({ nic, reason }) => `${nic}${portReasonSuffix(reason)}`);
+  return labeled('ports', [ports.map((port) => bondPortText(port, paint)).join(', ') || paint.bad('none'), ...reasons]);
+}
+
+/** Formats one port of a bond. `views` has the verdict of each interface on that bond, and is not empty. */
+export function portDetailText(views: readonly KnownPort[], status: NodeStatus, paint: Colorizer): string[] {
+  const { node, nic, bond, attachment } = views[0]!;
+  const finding = portFindings(status, [status]).find(({ about }) => about.node === node && about.nic === nic);
+  return [
+    `${paint.bold(nic)}  port of ${bond} on ${node}`,
+    ...views.flatMap((it) => labeled(`for ${it.owner} `, [`${portStateLabel(it)}${portReasonSuffix(it.reason)}`])),
+    ...labeled('last seen on', attachment ? [formatAttachment(attachment)] : []),
+    ...labeled('what to do', finding ? adviceLines(finding) : []),
+    '',
+    ...(node === status.node ? [] : [`For the decisions about this port, run on ${node}: baton why ${nic}`]),
+  ];
 }
 
 const MAC_USE_NOTES = {
@@ -113,10 +139,7 @@ export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Coloriz
       ...labeled('received by', nicAgeList(nic.heardBy, paint)),
     );
   if (nic.macs) lines.push(`  virtual MACs   ${nic.macs.map((mac) => macText(mac, paint)).join(', ')}`);
-  if (nic.ports)
-    lines.push(
-      `  ports          ${nic.ports.map((port) => bondPortText(port, paint)).join(', ') || paint.bad('none')}`,
-    );
+  lines.push(...bondRows(nic.ports, paint));
   lines.push(...linkRows(nic.link), ...labeled('paths', pathTable(`${status.node}/${nic.name}`, status, paint)));
   for (const [target, { answers, agoMs, note }] of Object.entries(nic.targets)) {
     const ago = agoMs === undefined ? '' : `, last reply ${formatTimeSpan(agoMs)} ago`;
@@ -137,6 +160,7 @@ export function peerNicDetailText(peer: PeerStatus, nic: string, status: NodeSta
   const state = reported ? nicHealthText(reported, paint) : paint.warn(`unknown (${peer.node} does not report it now)`);
   return [
     `${paint.bold(name)}  ${state}`,
+    ...bondRows(reported && peer.links?.[nic]?.bond?.members, paint),
     ...linkRows(peer.links?.[nic]),
     ...labeled('paths', pathTable(name, status, paint)),
     '',

@@ -2,6 +2,7 @@
 import type { JournalLine } from '../../client/document.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { NodeStatus, PeerStatus } from '../../core/status.js';
+import { portsOfNode, type KnownPort } from '../bond-ports.js';
 
 /** Returns the events that concern `subject`. `status` must come from the node that wrote the event log. */
 export function eventsAboutSubject(
@@ -17,6 +18,8 @@ export function eventsAboutSubject(
     (line) =>
       [line.package, line.nic, line.net].includes(subject) ||
       (line.peer === subject && eventTraits(line.event).about !== 'package') ||
+      (line.nic !== undefined && line.evidence?.['port'] === subject) ||
+      (line.event === 'port-steered' && [line.from, line.to].includes(subject)) ||
       isSwitch(line) ||
       isOwn(line) ||
       (subject === 'arbiter' && line.cause.startsWith('arbiter')) ||
@@ -41,4 +44,11 @@ export function findPeerNic(token: string, { peers }: NodeStatus): { peer: PeerS
   if (peer === undefined) return null;
   const nic = token.slice(peer.node.length + 1);
   return peer.nicHealth === undefined || Object.hasOwn(peer.nicHealth, nic) ? { peer, nic } : null;
+}
+
+/** Finds the port of a bond that is written as PORT or NODE/PORT, once for each interface on that bond. */
+export function findBondPort(token: string, status: NodeStatus): KnownPort[] {
+  const slash = token.indexOf('/');
+  const node = slash < 0 ? status.node : token.slice(0, slash);
+  return portsOfNode(status, node).filter(({ nic }) => nic === token.slice(slash + 1));
 }

@@ -77,7 +77,7 @@ function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, 
       fenceAgents: input.cluster.fenceAgents,
       quorum: hasArbiterHost(input) ? quorum! : 'none',
     };
-    return buildSimulationModel({ ...input, cluster, wiring });
+    return buildSimulationModel({ ...input, cluster, wiring, bondPorts: now.bondPorts ?? [] });
   });
   const { scenario, fromMs } = buildWhatIfScenario(now, []);
   const gone = Object.fromEntries(Object.keys(first!.cluster).map((key) => [key, undefined]));

@@ -21,6 +21,7 @@ import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/candidates/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { ownAddresses } from '../../config/draft.js';
+import { withBonds } from './bonds.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;
@@ -77,12 +78,12 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
   const { quorum, arbiter } = withArbiter(situation, used, targets, clients, add, assumed);
   const routing = withRouter(cluster, wiring, clients, assumed);
   const { fenceAgents, fences } = withFences(situation, assumed);
+  const nics = Object.fromEntries(nodeStartOrder(situation).map((node) => [node, nicsOf(situation, node)]));
   return {
     topology: {
       switches: wiring.segments.flatMap(({ bridges, hub }) => [...new Set([...bridges.map((one) => one.bridge), hub])]),
       trunks: Object.values(wiring.trunks).flat(),
-      nodes: Object.fromEntries(nodeStartOrder(situation).map((node) => [node, nicsOf(situation, node)])),
-      lags: {},
+      ...withBonds(nics, situation.bondPorts ?? [], wiring, assumed),
       clients,
       fences,
       ...(arbiter === undefined ? {} : { arbiter }),

@@ -13,6 +13,7 @@ import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
 import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
+import { presentPortFaults, toPortFaults } from './bonds.js';
 
 const POLL_INTERVAL_MS: Ms = 100;
 /** The time allowed for the cluster to settle. At startup, nodes wait ten seconds for each other. */
@@ -31,13 +32,13 @@ export async function reproduceClusterState(
   const awaited = cluster.packages.filter(({ enabled }) => enabled).map(({ name }) => name);
   const quiet = await settle(lab, nodes, cluster.timing.nodeTimeoutMs, awaited);
   const wrong = quiet ? [] : ['the simulated cluster did not reach a steady state after it started'];
-  if (isFullyHealthy(standing)) return wrong;
+  if (isFullyHealthy(standing) && faultsToReproduce(situation).length === 0) return wrong;
   await reproducePackageBansInLab(lab, situation);
   wrong.push(...(await replayOperatorCommands(lab, situation)));
   await settle(lab, nodes, cluster.timing.nodeTimeoutMs);
   wrong.push(...reproduceFailoverCountsInLab(lab, situation));
   let living = nodes;
-  for (const faultGroup of faultsToReproduce(standing)) {
+  for (const faultGroup of faultsToReproduce(situation)) {
     for (const fault of faultGroup) await lab.injectFault(parseFault(fault));
     living = living.filter(
       (node) => !faultGroup.some((fault) => SILENCING.some((verb) => fault === `${verb} ${node}`)),
@@ -104,12 +105,13 @@ function isDown({ nics }: DeviationsFromHealthyCluster, node: string, nic: strin
  * Returns the faults to inject in order, with simultaneous faults in one group. The arbiter fails last, because a node
  * that still serves must have had its vote.
  */
-export function faultsToReproduce(standing: DeviationsFromHealthyCluster): string[][] {
+export function faultsToReproduce({ standing, bondPorts = [] }: WhatIfClusterInput): string[][] {
   const silent = [...standing.lost, ...standing.left];
   const nics = Object.entries(standing.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
+  const nicFaults = nics.flatMap(([nic, reason]) => toPortFaults(bondPorts, faultForNicReason(nic, reason)));
   return [
     standing.failingChecks.map(failingCheckFault),
-    nics.map(([nic, reason]) => faultForNicReason(nic, reason)),
+    [...new Set([...presentPortFaults(bondPorts), ...nicFaults])],
     ...standing.left.map((node) => [`stop ${node}`]),
     ...standing.lost.map((node) => [`power-off ${node}`]),
     standing.arbiterDead ? ['arbiter-off'] : [],

@@ -79,7 +79,7 @@ export function buildWhatIfScenario(
   const phase = (seed * 0.618_033_988_75) % 1;
   const fromMs =
     LEAD_MS + Math.round(phase * 2 * Math.max(situation.cluster.timing.heartbeatMs, situation.cluster.timing.pollMs));
-  const before = faultsToReproduce(situation.standing).flat();
+  const before = faultsToReproduce(situation).flat();
   const steps = timedFaults.flatMap(({ at, fault }) =>
     toLabFaults(situation, targets, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
   );

@@ -10,6 +10,7 @@ import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shar
 import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import { inferWiring, type InferredWiring } from './wiring.js';
+import { modelBondPorts, type ModeledPort } from './bonds.js';
 
 export interface FailingCheck {
   node: string;
@@ -77,6 +78,8 @@ export interface WhatIfClusterInput {
   noRelays?: string[];
   /** The redundant interfaces that are on one switch, according to LLDP. Only a daemon's status has them. */
   sharedSwitches?: SharedSwitch[];
+  /** The ports of the nodes' bonds. Only a daemon's status has them. */
+  bondPorts?: ModeledPort[];
   standing: DeviationsFromHealthyCluster;
 }
 
@@ -139,6 +142,7 @@ export function whatIfInputFromStatus(text: string, path: string, status: NodeSt
     wiring: inferWiring(configured.cluster, hearing),
     ...(noRelays.length > 0 && { noRelays: [...new Set(noRelays)] }),
     sharedSwitches: findSharedSwitches(configured.cluster, status),
+    bondPorts: modelBondPorts(status),
     standing: conditionFromStatus(configured.cluster, status),
   };
 }

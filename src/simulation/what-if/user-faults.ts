@@ -17,6 +17,7 @@ import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
 import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
+import { appliesToPort, toPortFaults } from './bonds.js';
 
 export interface TimedFault {
   at: Ms;
@@ -25,13 +26,18 @@ export interface TimedFault {
 }
 
 /** Returns the components that can fail, grouped by kind. Kinds without components are left out. */
-export function listFailableComponents({ cluster, wiring }: WhatIfClusterInput): Record<string, string[]> {
+export function listFailableComponents({
+  cluster,
+  wiring,
+  bondPorts = [],
+}: WhatIfClusterInput): Record<string, string[]> {
   const nics = cluster.nodes.flatMap(({ name, nets }) =>
     nets.flatMap(({ primary, standby }) => [primary, ...standby]).map((nic) => `${name}.${nic}`),
   );
   const all = {
     nodes: cluster.nodes.map(({ name }) => name),
     interfaces: [...new Set(nics)],
+    'bond ports': [...new Set(bondPorts.map(({ node, nic }) => `${node}.${nic}`))],
     switches: failableSwitches(wiring),
     trunks: Object.keys(wiring.trunks),
     targets: pingTargetAddresses(cluster),
@@ -91,7 +97,13 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
   const known = listFailableComponents(situation);
   const among = (what: string, name: string, kind: string): string | null =>
     known[kind]?.includes(name) ? null : unknownNameMessage(what, name, known[kind] ?? []);
-  const nic = (at: NicRef): string | null => among('interface', `${at.node}.${at.nic}`, 'interfaces');
+  const nic = (at: NicRef): string | null => {
+    const name = `${at.node}.${at.nic}`;
+    if (!known['bond ports']?.includes(name)) return among('interface', name, 'interfaces');
+    return appliesToPort(fault)
+      ? null
+      : `the fault ${fault.fault} applies to a whole bond, and not to one of its ports`;
+  };
   const arbiter = arbiterKind(cluster);
   if (isArbiterFault(fault)) {
     if (arbiter === null) return 'this cluster has no arbiter';
@@ -139,7 +151,7 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
  * answers for it.
  */
 export function toLabFaults(
-  { cluster, wiring }: WhatIfClusterInput,
+  { cluster, wiring, bondPorts = [] }: WhatIfClusterInput,
   targets: Record<string, string>,
   text: string,
 ): string[] {
@@ -151,7 +163,7 @@ export function toLabFaults(
   if (fault.fault === 'client-off') return [`client-off ${targets[fault.client]!}`];
   if (fault.fault === 'bgp-off') return [text, ...routingDaemonCheckFaults(cluster, fault.node)];
   if (fault.fault === 'power-off' && nodesHostingArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
-  return [text];
+  return toPortFaults(bondPorts, text);
 }
 
 /** Returns how long a fault that ends by itself keeps disturbing the cluster. */

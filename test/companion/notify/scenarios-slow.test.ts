@@ -50,3 +50,13 @@ test('nodes that are all partitioned from each other each report no-quorum under
   );
   expect(new Set(sent.map(({ id }) => id)).size).toBe(1);
 });
+
+test('a node reports the change of its active port, the failure of the old one, and its repair', async () => {
+  const sent = await notificationsInScenario('bond-uplink-lost', 8000);
+  const own = sent.filter(({ sender, at }) => sender === 'alpha' && at > 3000);
+  expect(own.map(({ event, state }) => (state === 'over' ? `${event} over` : event))).toEqual([
+    'port-steered',
+    'port-down',
+    'port-down over',
+  ]);
+});

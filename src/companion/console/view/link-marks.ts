@@ -1,6 +1,8 @@
 /** Turns the faults that batond has located into marks on the parts of a diagram. */
 import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core/reporting/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
+import { isPortFaulty, portsOfNode, type KnownPort } from '../../../render/bond-ports.js';
+import { portReasonSuffix, portStateLabel } from '../../../render/text/bond-words.js';
 import { faultSentence } from '../../../render/text/fault-text.js';
 import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 import { statusReportedBy, type ConsoleSnapshot } from '../snapshot.js';
@@ -52,4 +54,22 @@ export function isActiveNic(snapshot: ConsoleSnapshot, node: string, nic: string
   const links = status.peers.find((peer) => peer.node === node)?.links;
   const reported = statusReportedBy(snapshot, node);
   return reported ? reported.nets.some(({ carrier }) => carrier === nic) : links?.[nic]?.isActive === true;
+}
+
+export function bondPortsOf(snapshot: ConsoleSnapshot, node: string, nic: string): KnownPort[] {
+  const status = statusReportedBy(snapshot, node) ?? snapshot.daemon.status;
+  return portsOfNode(status, node).filter(({ owner }) => owner === nic);
+}
+
+/** Returns the mark on the cable of a bond's port, if the port is down or has failed. */
+export function portMark(port: KnownPort): FaultMark | undefined {
+  if (!isPortFaulty(port)) return undefined;
+  return {
+    net: port.nets[0] ?? '',
+    place: { kind: 'interface', nic: `${port.node}/${port.nic}`, direction: 'both' },
+    state: 'dead',
+    isPossible: false,
+    label: port.state === 'down' ? 'down' : 'failed',
+    text: `port ${port.nic} ${portStateLabel(port)}${portReasonSuffix(port.reason)}`,
+  };
 }

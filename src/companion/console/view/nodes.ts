@@ -33,6 +33,8 @@ import {
   renderBackquotesAsCode,
 } from './widgets.js';
 import { topologyNics } from './topology-model.js';
+import { portStateLabel } from '../../../render/text/bond-words.js';
+import { bondPortsOf } from './link-marks.js';
 
 const FENCE_STATES: Readonly<Record<MembershipStatus['fences'][number]['state'], string>> = {
   due: 'pending',
@@ -126,7 +128,7 @@ function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: S
     [formatSpeed(link), ...switchPortsOf(link).map((one) => `${one.switch} ${one.port}`)].filter(Boolean).join(' · '),
     own?.ready?.ok === false && own.health === 'up' ? `not ready: ${own.ready.why.join(', ')}` : '',
     own?.locked ? `locked by ${own.locked.owner}: ${own.locked.reason}` : '',
-    ...(own?.ports ?? []).map(({ nic, state }) => `port ${nic} ${state}`),
+    ...bondPortsOf(snapshot, node, name).map((port) => `port ${port.nic} ${portStateLabel(port)}`),
   ];
   return [
     statusChip(nicDisplayState(nicHealthAndReason(status, node, name))),

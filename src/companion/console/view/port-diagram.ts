@@ -5,11 +5,13 @@
 import type { FaultPlace } from '../../../core/reporting/link-status.js';
 import { pingTargetsOf } from '../../../core/configured/routed.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
+import { portStateLabel } from '../../../render/text/bond-words.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import type { NetworkSegment } from '../../../simulation/what-if/wiring.js';
 import { nicDisplayState, nicHealthAndReason, nodeDisplayState, type ConsoleSnapshot } from '../snapshot.js';
 import { compareNames } from '../wiring.js';
-import { faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { bondPortsOf, portMark, faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { cablesOfNic } from './topology-model.js';
 
 /** With more switches than this, they are below each other even on a wide screen. */
 const MAX_SWITCHES_IN_A_ROW = 3;
@@ -19,6 +21,8 @@ const ARROWS = { sends: '← ', receives: '→ ', both: '' } as const;
 interface Port {
   /** The NIC, as `node/nic`. */
   nic: string;
+  /** The device that has the cable: the NIC itself, or a port of its bond. */
+  device: string;
   name: string | undefined;
 }
 
@@ -47,15 +51,18 @@ export function portDiagram(snapshot: ConsoleSnapshot): Markup {
   })}`;
 }
 
-function switchesOf({ cluster, attachments }: ConsoleSnapshot, { bridges }: NetworkSegment): DrawnSwitch[] {
+function switchesOf(snapshot: ConsoleSnapshot, { bridges }: NetworkSegment): DrawnSwitch[] {
+  const { cluster, attachments } = snapshot;
   const switches = new Map<string, DrawnSwitch>();
   for (const bridge of bridges)
-    for (const nic of bridge.nics.map((name) => name.replace('.', '/')))
-      for (const { switch: name, port } of attachments.get(nic) ?? [{ switch: bridge.switch }]) {
+    for (const nic of bridge.nics.map((name) => name.replace('.', '/'))) {
+      const [node = '', owner = ''] = nic.split('/');
+      for (const { switch: name, port, card } of cablesOfNic(snapshot, node, owner)) {
         const isKnown = attachments.has(nic) || Object.hasOwn(cluster.switches ?? {}, name);
         if (!switches.has(name)) switches.set(name, { name, isKnown, ports: [] });
-        switches.get(name)!.ports.push({ nic, name: port });
+        switches.get(name)!.ports.push({ nic, device: card, name: port });
       }
+    }
   for (const { ports } of switches.values())
     ports.sort((a, b) => compareNames(a.name ?? '', b.name ?? '') || compareNames(a.nic, b.nic));
   return [...switches.values()].sort((a, b) => compareNames(a.name, b.name));
@@ -131,15 +138,18 @@ function switchStop(
   return markup`<div class="stop" data-key="${name}">${wire('uplink', uplink)}${isLast ? null : wire('onward', onward)}<div class="chassis"><div class="switch-name${markClasses(mark)}">${title}${flag(mark)}</div>${ports.map((port) => portRow(snapshot, port, marks))}</div></div>`;
 }
 
-function portRow(snapshot: ConsoleSnapshot, { nic, name = '' }: Port, marks: readonly FaultMark[]): Markup {
+function portRow(snapshot: ConsoleSnapshot, { nic, device, name = '' }: Port, marks: readonly FaultMark[]): Markup {
   const { status } = snapshot.daemon;
   const [node = '', card = ''] = nic.split('/');
-  const mark = findMark(marks, (place) => place.kind === 'interface' && place.nic === nic);
+  const member = bondPortsOf(snapshot, node, card).find((it) => it.nic === device);
+  const memberNote = member ? markup` <small>${device} ${portStateLabel(member)}</small>` : null;
+  const mark =
+    (member && portMark(member)) ?? findMark(marks, (place) => place.kind === 'interface' && place.nic === nic);
   const nodeMark = findMark(marks, (place) => place.kind === 'node' && place.nics.includes(nic));
   const hasStandby = snapshot.cluster.nodes
     .find((it) => it.name === node)!
     .nets.some(({ primary, standby }) => standby.length > 0 && [primary, ...standby].includes(card));
-  const isActive = hasStandby && isActiveNic(snapshot, node, card);
+  const isActive = hasStandby && member?.state !== 'backup' && isActiveNic(snapshot, node, card);
   const state = nicDisplayState(nicHealthAndReason(status, node, card));
   // A silent node may work well behind a fault, so it is red only if the fault may be the node itself.
   const silence =
@@ -147,5 +157,5 @@ function portRow(snapshot: ConsoleSnapshot, { nic, name = '' }: Port, marks: rea
     (nodeDisplayState(status, node).text === 'offline' ? 'silent' : nodeDisplayState(status, node).text);
   const note = !isNodeOnline(status, node) ? silence : state.tone !== 'good' ? state.short : isActive ? 'active' : '';
   const arrow = mark?.place.kind === 'interface' && mark.state !== 'slow' ? ARROWS[mark.place.direction] : '';
-  return markup`<div class="port" data-key="${nic}"><span class="port-name${markClasses(mark)}" title="${name}"><bdi>${name}</bdi></span>${wire(isActive && !mark ? 'patch active' : 'patch', mark, arrow)}<span class="endpoint${markClasses(nodeMark) || ` ${state.tone}`}" title="${nodeMark?.text ?? `${nic}: ${state.text}`}"><b>${node}</b>/<wbr>${card}${note === '' ? null : markup` <small>${note}</small>`}</span></div>`;
+  return markup`<div class="port" data-key="${member ? `${nic}/${device}` : nic}"><span class="port-name${markClasses(mark)}" title="${name}"><bdi>${name}</bdi></span>${wire(isActive && !mark ? 'patch active' : 'patch', mark, arrow)}<span class="endpoint${markClasses(nodeMark) || ` ${state.tone}`}" title="${nodeMark?.text ?? `${nic}: ${state.text}`}"><b>${node}</b>/<wbr>${card}${note === '' ? null : markup` <small>${note}</small>`}${memberNote}</span></div>`;
 }

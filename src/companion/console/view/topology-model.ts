@@ -4,6 +4,7 @@ import { configuredArbiter } from '../../../config/model/arbiter.js';
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
 import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
+import { bondPortsOf } from './link-marks.js';
 
 export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
   const { cluster, wiring, daemon } = snapshot;
@@ -54,14 +55,20 @@ function switchForNic({ wiring }: ConsoleSnapshot, node: string, nic: string): s
   return Object.entries(wiring.switches).find(([, { nics }]) => nics.includes(`${node}.${nic}`))?.[0] ?? '';
 }
 
+/** Returns the cable of a NIC, or one for each port of a bond. A port without LLDP is drawn to the bond's switch. */
+export function cablesOfNic(snapshot: ConsoleSnapshot, node: string, nic: string): ScenarioLayoutNic['cables'] {
+  const assumed = { switch: switchForNic(snapshot, node, nic) };
+  const ports = bondPortsOf(snapshot, node, nic);
+  if (ports.length > 0) return ports.map((port) => ({ card: port.nic, ...(port.attachment ?? assumed) }));
+  return (snapshot.attachments.get(`${node}/${nic}`) ?? [assumed]).map((attachment) => ({ card: nic, ...attachment }));
+}
+
 /** Returns the NICs of a node. A NIC that is a standby for several networks is listed once. */
 export function topologyNics(snapshot: ConsoleSnapshot, { name: node, nets }: ClusterNode): ScenarioLayoutNic[] {
   const all = nets.flatMap(({ net, primary, standby }) =>
     [primary, ...standby].map((name): ScenarioLayoutNic => ({
       name,
-      cables: (snapshot.attachments.get(`${node}/${name}`) ?? [{ switch: switchForNic(snapshot, node, name) }]).map(
-        (attachment) => ({ card: name, ...attachment }),
-      ),
+      cables: cablesOfNic(snapshot, node, name),
       net,
       role: isLinkMonitor(snapshot.cluster) ? null : name === primary ? 'primary' : 'standby',
       private: isPrivate(snapshot, net),

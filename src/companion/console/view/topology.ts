@@ -20,7 +20,7 @@ import {
   type ConsoleSnapshot,
 } from '../snapshot.js';
 import { statusChip, nodeDisplayColor } from './widgets.js';
-import { faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { bondPortsOf, portMark, faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
 import { portDiagram } from './port-diagram.js';
 import { buildTopologyModel } from './topology-model.js';
 
@@ -94,13 +94,22 @@ function partMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<stri
       const state = nicDisplayState(nicHealthAndReason(status, node, nic));
       mark({ kind: 'nic', node, nic }, state.text, [], state.tone === 'bad' ? 'broken' : 'noted');
       // The console draws a `noted` cable as a thick line.
-      if (isActiveNic(snapshot, node, nic)) mark({ kind: 'cable', node, nic }, 'carries the traffic', [], 'noted');
+      const ports = bondPortsOf(snapshot, node, nic);
+      const used = ports.length > 0 ? ports.filter((it) => it.state !== 'backup').map((it) => it.nic) : [nic];
+      if (isActiveNic(snapshot, node, nic))
+        for (const card of used) mark({ kind: 'cable', node, nic: card }, 'carries the traffic', [], 'noted');
     }
   }
   // The worst fault of a part is marked last. The diagram draws the state `repaired` in amber.
   for (const fault of faultMarks(snapshot).toReversed())
     for (const part of partsAt(fault, setting))
       mark(part, fault.text, [fault.label], fault.state === 'dead' ? 'broken' : 'repaired');
+  for (const port of setting.nodes.flatMap(({ name, nics }) =>
+    nics.flatMap((nic) => bondPortsOf(snapshot, name, nic.name)),
+  )) {
+    const fault = portMark(port);
+    if (fault) mark({ kind: 'cable', node: port.node, nic: port.nic }, fault.text);
+  }
   const arbiter = status.membership?.arbiter;
   if (arbiter?.reachable === false)
     mark({ kind: 'arbiter' }, arbiter.trouble ?? 'the arbiter is unreachable', ['unreachable']);
@@ -114,7 +123,8 @@ function partsAt({ place }: FaultMark, { nodes, trunks, clients }: ScenarioLayou
   switch (place.kind) {
     case 'interface': {
       const [node = '', nic = ''] = place.nic.split('/');
-      return [{ kind: 'cable', node, nic }];
+      const cables = nodes.find(({ name }) => name === node)?.nics.find(({ name }) => name === nic)?.cables ?? [];
+      return cables.map(({ card }) => ({ kind: 'cable', node, nic: card }));
     }
     case 'trunk': {
       const homes = (name: string): string[] =>

@@ -95,7 +95,12 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
 
 /** Passes the latest states of the bonds' ports on to the peers. */
 export function shareBondPorts(context: HealthContextWithoutActions, nics: readonly string[]): void {
-  for (const nic of nics) if (context.env.host[nic]?.bond) updateSharedLinkDetails(context, nic);
+  for (const nic of nics) {
+    if (context.env.host[nic]?.bond === undefined) continue;
+    // The verdicts do not depend on the driver's readings, and so do not wait for one.
+    context.state.links.own[nic] ??= { device: { reading: { name: nic, ifindex: 0 }, highestMbps: 0 }, shared: {} };
+    updateSharedLinkDetails(context, nic);
+  }
 }
 
 export function describeLink({ device, ports }: OwnLinkState, withErrors: boolean): LinkDetails {
