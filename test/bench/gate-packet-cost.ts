@@ -33,13 +33,13 @@ export interface PacketCost {
 }
 
 const ip = (...words: string[]): unknown => execFileSync('ip', words);
-const nodeIn = (ns: string, program: string, ...args: string[]): string[] => [
+export const nodeIn = (ns: string, program: string, ...args: string[]): string[] => [
   ...['netns', 'exec', ns, process.execPath],
   ...[fileURLToPath(new URL(program, import.meta.url)), ...args],
 ];
-const median = (values: number[]): number => Math.round(values.toSorted((a, b) => a - b)[values.length >> 1]!);
+export const median = (values: number[]): number => Math.round(values.toSorted((a, b) => a - b)[values.length >> 1]!);
 
-async function timeTurn(sender: ChildProcess): Promise<number> {
+export async function timeTurn(sender: ChildProcess): Promise<number> {
   sender.send(SEGMENTS_PER_TURN);
   return ((await once(sender, 'message')) as [number])[0];
 }

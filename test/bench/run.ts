@@ -9,6 +9,7 @@ import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namesp
 import { activePairs } from '../keepalived/comparison.js';
 import { UsageError, type Bench } from './bench.js';
 import { bondPortsBench } from './bond-ports.js';
+import { bondSocketsBench } from './bond-sockets.js';
 import { busyHostBench } from './busy-host.js';
 import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
@@ -51,6 +52,7 @@ const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,
   'floating-switch': floatingSwitchBench,
   'bond-ports': bondPortsBench,
+  'bond-sockets': bondSocketsBench,
   takeover: takeoverBench,
   quorums: quorumsBench,
   duel: duelBench,

@@ -27,7 +27,7 @@ import {
 import { advertiseSwitchPorts } from './cluster.js';
 
 /** This is longer than any verdict on a port takes while a peer runs. */
-const QUIET_MS = 5000;
+const QUIET_MS = 4000;
 const SWITCH_PORTS = NODES.flatMap((node) => PORTS.map((port) => `${node}-${port}`));
 const STEER: BatonOptions = { bondPorts: 'steer' };
 const OLD_PEER: BatonOptions = { programOfBeta: '/baton/release/bin/baton.js' };
@@ -160,9 +160,9 @@ async function survivesKilledDaemon({ alpha }: Daemons): Promise<void> {
 
 const STEERING = PORT_FAULTS.map(leavesActivePort);
 const SITES: Record<string, [bond: string, Layout, BatonOptions, Case[]]> = {
-  plain: [ACTIVE_BACKUP, 'plain', STEER, [...STEERING, routerDies, pollsAreFiltered, portsAreIsolated, peerDies]],
+  plain: [ACTIVE_BACKUP, 'plain', STEER, [...STEERING, routerDies]],
   vlan: [ACTIVE_BACKUP, 'vlan', STEER, [...STEERING, survivesKilledDaemon]],
-  bridge: [ACTIVE_BACKUP, 'bridge', { ...STEER, mac: '02:ba:73:00:00:64' }, [...STEERING, showsSwitchPorts]],
+  bridge: [ACTIVE_BACKUP, 'bridge', { ...STEER, mac: '02:ba:73:00:00:64' }, [...STEERING, showsSwitchPorts, pollsAreFiltered, portsAreIsolated, peerDies]],
   lacp: [
     LACP,
     'plain',

@@ -8,7 +8,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { monotonicMs, NetworkProbeProcess, proberExecutablePath } from '../../../drivers/namespaces/prober.js';
-import { loadNftRules, runIpBatch, runOrThrow, setSysctls } from '../../../drivers/namespaces/shell.js';
+import { BackgroundProcess, loadNftRules, runIpBatch, runOrThrow, setSysctls } from '../../../drivers/namespaces/shell.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import { prioritizePacketProcessing } from './cluster.js';
@@ -18,14 +18,15 @@ export type NodeName = (typeof NODES)[number];
 export const PORTS = ['eth0', 'eth1'];
 export const VIRTUAL_IP = '10.77.0.100';
 export const ROUTER = '10.77.0.254';
-export const PATIENCE: WaitOptions = { withinMs: 30_000, everyMs: 250 };
+export const PATIENCE: WaitOptions = { withinMs: 30_000, everyMs: 500 };
 export const ACTIVE_BACKUP = 'mode active-backup miimon 100';
 export const LACP = 'mode 802.3ad miimon 100 lacp_rate fast xmit_hash_policy layer3+4';
 
 const HOST_NUMBERS = { alpha: 1, beta: 2, client: 253, router: 254 };
+const ECHO_SERVER = ['socat', 'TCP-LISTEN:7077,fork,nodelay', 'PIPE'];
 const NAMESPACES = ['switch', ...Object.keys(HOST_NUMBERS)];
 /** A client's outage counts as lasting if it has not ended after this time. */
-const OUTAGE_LIMIT_MS = 6000;
+const OUTAGE_LIMIT_MS = 5000;
 
 const addVlan = (parent: string): string => `link add link ${parent} name ${parent}.7 up type vlan id 7`;
 const addBridge = (options = ''): string[] => [
@@ -61,9 +62,6 @@ export interface BatonOptions {
   mac?: string;
   programOfBeta?: string;
 }
-
-const startProber = (host: string, ...args: string[]): Promise<NetworkProbeProcess> =>
-  NetworkProbeProcess.start(proberExecutablePath(), host, host, args);
 
 /** The MAC addresses are fixed, because the choice of an LACP member depends on them. */
 function cable(host: keyof typeof HOST_NUMBERS, nic: string, master: string): string[] {
@@ -123,7 +121,8 @@ export async function withBondSite<T>(bond: string, layout: Layout, use: (nic: s
   NAMESPACES.forEach(addNamespace);
   await buildSwitches(bond);
   await buildHosts(bond, layout);
-  const servers = await Promise.all(NODES.map((node) => startProber(node, 'echo')));
+  // The prober's own server wakes up every millisecond, which is slow to emulate.
+  const servers = NODES.map((node) => new BackgroundProcess('ip', ['netns', 'exec', node, ...ECHO_SERVER]));
   try {
     // The bonds need a few seconds to settle, which pass quickly in an idle guest.
     await sleep(5000);
@@ -179,10 +178,10 @@ export async function activeNodes(): Promise<NodeName[]> {
   return NODES.filter((_, i) => lists[i]!.includes(` ${VIRTUAL_IP}/`));
 }
 
-/** Waits until one node has the virtual IP, and has finished announcing it. */
+/** Waits until one node has the virtual IP, and the daemons have settled. */
 export async function waitUntilServed(): Promise<void> {
   await waitUntil('one node has the virtual IP', async () => (await activeNodes()).length === 1, PATIENCE);
-  await sleep(4000);
+  await sleep(2500);
 }
 
 export async function activePortOf(node: NodeName): Promise<string | undefined> {
@@ -209,7 +208,7 @@ export async function restoreActivePorts(): Promise<void> {
     await runIpBatch('switch', [`link set ${node}-eth0 down`]);
     await sleep(300);
     await runIpBatch('switch', [`link set ${node}-eth0 up`]);
-    await sleep(1500);
+    await sleep(700);
     await runIpBatch(node, ['link set bond0 type bond active_slave eth0']);
   }
   await waitUntilServed();
@@ -217,7 +216,8 @@ export async function restoreActivePorts(): Promise<void> {
 
 /** Causes a fault while the client pings the virtual IP every millisecond, and keeps a TCP connection busy. */
 export async function observeClient(injectFault: () => Promise<void>): Promise<ClientExperience> {
-  const client = await startProber('client', 'ping', VIRTUAL_IP, 'tcp', VIRTUAL_IP);
+  const args = ['ping', VIRTUAL_IP, 'tcp', VIRTUAL_IP];
+const client = await NetworkProbeProcess.start(proberExecutablePath(), 'client', 'client', args);
   try {
     await waitUntil('the client is connected', () => client.connections(0)[0]?.alive, PATIENCE);
     // The fault must not always hit the same phase of the polls.
@@ -228,7 +228,7 @@ export async function observeClient(injectFault: () => Promise<void>): Promise<C
     const elapsedMs = (): number => monotonicMs() - from;
     const answeredForMs = (): number => elapsedMs() - (gaps().at(-1)?.toMs ?? 0);
     const isConnected = (): boolean => client.connections(from)[0]!.alive;
-    while (elapsedMs() < OUTAGE_LIMIT_MS && !(answeredForMs() > 1500 && isConnected())) await sleep(250);
+    while (elapsedMs() < OUTAGE_LIMIT_MS && !(answeredForMs() > 1200 && isConnected())) await sleep(250);
     const longestMs = Math.round(Math.max(0, ...gaps().map(({ fromMs, toMs }) => toMs - fromMs)));
     return { outageMs: answeredForMs() > 100 ? longestMs : null, keptConnection: isConnected() };
   } finally {
