@@ -72,7 +72,9 @@ export const bondSocketsBench: Bench = {
     const percent = (100 * figures.addedNs) / figures.withoutSocketNs;
     return {
       figures,
-      text: [`A segment costs ${figures.withoutSocketNs} ns, and the socket adds ${figures.addedNs} ns (${percent.toFixed(1)}%).`],
+      text: [
+        `A segment costs ${figures.withoutSocketNs} ns, and the socket adds ${figures.addedNs} ns (${percent.toFixed(1)}%).`,
+      ],
       missed: percent > BUDGET_PERCENT ? [`the socket adds at most ${BUDGET_PERCENT}%`] : [],
     };
   },

@@ -162,7 +162,12 @@ const STEERING = PORT_FAULTS.map(leavesActivePort);
 const SITES: Record<string, [bond: string, Layout, BatonOptions, Case[]]> = {
   plain: [ACTIVE_BACKUP, 'plain', STEER, [...STEERING, routerDies]],
   vlan: [ACTIVE_BACKUP, 'vlan', STEER, [...STEERING, survivesKilledDaemon]],
-  bridge: [ACTIVE_BACKUP, 'bridge', { ...STEER, mac: '02:ba:73:00:00:64' }, [...STEERING, showsSwitchPorts, pollsAreFiltered, portsAreIsolated, peerDies]],
+  bridge: [
+    ACTIVE_BACKUP,
+    'bridge',
+    { ...STEER, mac: '02:ba:73:00:00:64' },
+    [...STEERING, showsSwitchPorts, pollsAreFiltered, portsAreIsolated, peerDies],
+  ],
   lacp: [
     LACP,
     'plain',

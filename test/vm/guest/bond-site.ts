@@ -8,7 +8,13 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { monotonicMs, NetworkProbeProcess, proberExecutablePath } from '../../../drivers/namespaces/prober.js';
-import { BackgroundProcess, loadNftRules, runIpBatch, runOrThrow, setSysctls } from '../../../drivers/namespaces/shell.js';
+import {
+  BackgroundProcess,
+  loadNftRules,
+  runIpBatch,
+  runOrThrow,
+  setSysctls,
+} from '../../../drivers/namespaces/shell.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import { prioritizePacketProcessing } from './cluster.js';
@@ -217,7 +223,7 @@ export async function restoreActivePorts(): Promise<void> {
 /** Causes a fault while the client pings the virtual IP every millisecond, and keeps a TCP connection busy. */
 export async function observeClient(injectFault: () => Promise<void>): Promise<ClientExperience> {
   const args = ['ping', VIRTUAL_IP, 'tcp', VIRTUAL_IP];
-const client = await NetworkProbeProcess.start(proberExecutablePath(), 'client', 'client', args);
+  const client = await NetworkProbeProcess.start(proberExecutablePath(), 'client', 'client', args);
   try {
     await waitUntil('the client is connected', () => client.connections(0)[0]?.alive, PATIENCE);
     // The fault must not always hit the same phase of the polls.

@@ -17,7 +17,7 @@ import { judgeActiveAndBackupPorts, recordBackupFrame } from './backup-ports.js'
 import { recordMemberFrame, testLacpMembers } from './lacp-members.js';
 import { freshSenders } from './member-polls.js';
 import { setPortVerdict } from './port-verdict.js';
-import { findPort, portsInRole, type PortRole, type PortState } from './state.js';
+import { canTestPorts, findPort, portsInRole, type PortRole, type PortState } from './state.js';
 import { steerBond } from './steering.js';
 
 function settingOf(env: NodeEnvironment, nic: NicState): BondPortsMode {
@@ -62,7 +62,7 @@ function updatePort(context: HealthContext, nic: BondedNic, observed: LagPort): 
 
 /** A socket on a port sees each of its packets, so none is opened on the active port of an active-backup bond. */
 function portsToListenOn(env: NodeEnvironment, { bond, net }: NicState): PortState[] {
-  if (bond === undefined || bridgedNetConfig(env, net).routed) return [];
+  if (bond === undefined || !canTestPorts(env, net, bond)) return [];
   switch (bond.observed.mode) {
     case 'active-backup':
       return portsInRole(bond, 'backup');
@@ -89,7 +89,7 @@ export function testBondPorts(context: HealthContext, net: NetState): void {
     if (!isBonded(nic)) continue;
     const { mode } = nic.bond.observed;
     if (mode === 'lacp') testLacpMembers(context, net, nic);
-    if (mode !== 'active-backup' || bridgedNetConfig(context.env, net.name).routed) continue;
+    if (mode !== 'active-backup' || !canTestPorts(context.env, net.name, nic.bond)) continue;
     if (steerBond(context, net, nic) === 'settled') judgeActiveAndBackupPorts(context, net, nic);
   }
 }

@@ -6,7 +6,6 @@ import type { Ms } from '../../input.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 import { ETHERTYPE_MEMBER_POLL, readEtherType } from '../../wire/ethernet.js';
 import type { BondedNic, NetState } from '../interfaces/nic-state.js';
-import { bridgedNetConfig } from '../poller/bridged.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { pingsInARow, pingThroughMember, recordPingReply, stopMemberPings } from './member-pings.js';
 import {
@@ -24,7 +23,7 @@ import {
   testedMembers,
 } from './member-polls.js';
 import { applyPortFinding } from './port-verdict.js';
-import { portsInRole, type BondState, type PortState } from './state.js';
+import { canTestPorts, portsInRole, type BondState, type PortState } from './state.js';
 
 /** LACP needs a few seconds to add a port that has just got its carrier. */
 const JOINS_WITHIN_MS: Ms = 10_000;
@@ -49,7 +48,7 @@ export function testLacpMembers(context: HealthContext, net: NetState, nic: Bond
   for (const port of portsInRole(bond, 'outside'))
     applyPortFinding(context, nic, port, { health: 'failed', reason: 'not-aggregated' }, JOINS_WITHIN_MS);
   const members = testedMembers(bond);
-  if (nic.link !== 'up' || members.length === 0 || bridgedNetConfig(env, net.name).routed) return;
+  if (nic.link !== 'up' || members.length === 0 || !canTestPorts(env, net.name, bond)) return;
 
   const reported = members.filter((port) => isReported(bond, port, REPORTED_ROUNDS + 1));
   if (reported.length === members.length) stopMemberPings(bond);

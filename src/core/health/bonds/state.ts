@@ -1,5 +1,7 @@
 /** Defines what a NIC knows about the ports of its bond. Each VLAN of a bond has its own record, because a switch port can lack one VLAN. */
 import type { Hold } from '../../base/avoidance.js';
+import { isRoutedNet } from '../../configured/routed.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { LagPort, Ms } from '../../input.js';
 import type { BondObservation } from '../../io/bond-io.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
@@ -89,4 +91,9 @@ export function findPort({ ports }: BondState, name: string): PortState | undefi
 
 export function portsInRole({ ports }: BondState, role: PortRole): PortState[] {
   return ports.filter((port) => port.role === role);
+}
+
+/** Returns whether frames can test the ports. If they cannot, baton knows only what the kernel reports. */
+export function canTestPorts({ cluster }: NodeEnvironment, net: string, { observed }: BondState): boolean {
+  return !observed.isUntestable && !isRoutedNet(cluster, net);
 }

@@ -64,3 +64,16 @@ test('a port is reported after ten seconds outside its aggregate, until it joins
   fabric.observeBond({ mode: 'lacp' }, [ACTIVE, { ...BACKUP, state: 'active' }]);
   expect(verdicts()).toEqual(['failed not-aggregated', 'untested']);
 });
+
+test.each([
+  { why: 'the driver listens', bond: {}, verdict: { health: 'failed', reason: 'deaf' } },
+  { why: 'the driver has no socket', bond: { isUntestable: true as const }, verdict: { health: 'untested' } },
+])('a backup that falls silent is $verdict.health if $why', ({ bond, verdict }) => {
+  const fabric = new BondedFabric();
+  fabric.observeBond({});
+  fabric.run(5000);
+  fabric.backupVlans = [];
+  fabric.observeBond(bond);
+  fabric.run(5000);
+  expect(fabric.hosts['alpha']!.state.nics['vlan7']!.bond!.ports[1]!.verdict).toEqual(verdict);
+});
