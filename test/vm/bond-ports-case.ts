@@ -4,6 +4,9 @@ import { buildRelease } from '../release.js';
 import type { VmCase } from './case.js';
 import { fetchGuestTools, hostProgram } from './kernel.js';
 
+/** The cases take about 20 minutes of one core. */
+const RUN_WITHIN_MS = 7_200_000;
+
 export const BOND_PORTS_CASE: VmCase = {
   name: 'bond-ports',
   title: 'a port of a bond fails without losing its carrier',
@@ -13,7 +16,7 @@ export const BOND_PORTS_CASE: VmCase = {
   },
   run: async (fixture) => {
     const machine = await fixture.boot('guest');
-    const output = await machine.runOrThrow('node dist/test/vm/guest/bond-ports.js');
+    const output = await machine.runOrThrow('node dist/test/vm/guest/bond-ports.js', RUN_WITHIN_MS);
     for (const line of output.trimEnd().split('\n')) fixture.report(line);
   },
 };
