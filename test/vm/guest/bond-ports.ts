@@ -117,10 +117,7 @@ const peerDies = blamesNoPort('the peer dies', async ({ beta }) => {
 async function acceptsOldPeer({ alpha, beta }: Daemons): Promise<void> {
   await sleep(QUIET_MS);
   await expectPorts(alpha, /up/);
-  assert.deepEqual(
-    (await beta.status())!.nics[0]!.ports!.map(({ health }) => health),
-    [undefined, undefined],
-  );
+  assert.match(beta.log(), /batond 0\.7\.0 /);
   assert.deepEqual([portEvents(alpha), await activeNodes()], [[], ['alpha']]);
   console.log('  no port is blamed beside a daemon of 0.7.0');
 }
