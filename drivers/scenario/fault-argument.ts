@@ -47,11 +47,11 @@ export function optionalArg<const Field extends string, Value>(
 /** Matches NODE.INTERFACE, with the same naming rules as in a configuration file. */
 const NIC = /^([A-Za-z0-9-]+)\.([^\s/:@,]+)$/;
 
-export const parseNicRef: ArgumentParser<NicRef> = (text = '') => {
+export function parseNicRef(text = ''): NicRef {
   const match = NIC.exec(text);
   if (!match) throw new Error(`"${text}" is not a valid interface. Use the form NODE.INTERFACE, such as alpha.eth0.`);
   return { node: match[1]!, nic: match[2]! };
-};
+}
 
 /** Returns a parser that accepts any text, and fails only if the argument is missing. */
 export function anyStringParser(what: string): ArgumentParser<string> {

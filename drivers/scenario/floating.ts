@@ -77,7 +77,7 @@ export function getNamedConfig({ cluster, files }: Scenario, name: string): Reco
 }
 
 /** Returns the floating addresses of the initial configuration and of every configuration that may be applied. */
-function allFloatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
+export function allFloatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
   const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: getNamedConfig(scenario, name) }));
   return [scenario, ...later].flatMap(floatingAddresses);
 }

@@ -190,6 +190,8 @@ const expectation = z.strictObject({
   multicast: z.boolean().optional(),
   /** The addresses that must currently answer the clients' pings. */
   answers: z.array(z.string()).optional(),
+  /** The packages whose addresses must answer on a node where their service works. */
+  served: z.array(z.string()).optional(),
   /** Maps a client and address, such as `client 10.77.0.100`, to the MAC that must be in that client's neighbor table. */
   neighbour: z.record(z.string(), z.string()).optional(),
   /**
@@ -223,10 +225,7 @@ const expectation = z.strictObject({
   paths: z.record(z.string(), z.string()).optional(),
   /** The alarms (by `what`) that each node must not have. An empty list means that the node must have no alarms at all. */
   noAlarms: z.record(name, z.array(z.string())).optional(),
-  /**
-   * The alarm codes (`what`) that each node must not have raised. An empty list means that the node must have no alarms
-   * at all.
-   */
+  /** The voters that each node must report. */
   voters: z.record(name, z.array(z.string())).optional(),
   /** Maps a node to the code of its reason for waiting (`QuorumWaitCode`), or to the text with which that reason must begin. */
   waiting: z.record(name, z.string()).optional(),

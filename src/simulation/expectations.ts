@@ -12,9 +12,21 @@ import { originalRouteText } from '../../drivers/route-text.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
 import type { JournalEntry, PackageStatus } from '../core/status.js';
-import { floatingAddresses, packageAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
-import { parseFault } from '../../drivers/scenario/fault.js';
+import {
+  allFloatingAddresses,
+  floatingAddresses,
+  packageAddresses,
+  scenarioAfterConfigChange,
+} from '../../drivers/scenario/floating.js';
+import { parseFault, type Fault } from '../../drivers/scenario/fault.js';
 import { withoutZone } from '../core/wire/ip.js';
+import { macvlanName } from '../core/wire/macvlan.js';
+import { memoizeByObject } from '../core/base/computed-once.js';
+import { findPackage } from '../core/base/lookup.js';
+import { ScenarioConfigFiles } from '../../drivers/simulator/daemon/cluster-files.js';
+import { parseNicRef } from '../../drivers/scenario/fault-argument.js';
+import { isServiceDead } from './what-if/dead-service.js';
+import { NO_ANSWER } from './expected-names.js';
 import { beginsWithExpectedText } from './earlier-wording.js';
 import { formatConvergenceProblem, findConvergenceProblems, type ConvergenceProblem } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
@@ -38,21 +50,21 @@ const GATE_EARLY_MS: Ms = 300;
 /** A gap in the ping replies that starts within this time is considered to have started before the scenario. */
 const START_MS: Ms = 5;
 
-/** An expectation that is still being checked. */
-export interface PendingExpectation {
+/** The time from a step until the deadline of its expectation. */
+export interface ExpectationPeriod {
   from: Ms;
   until: Ms;
-  /** The deadline in the scenario's nominal time, unaffected by delays on the machine that runs it. */
-  dueAt: Ms;
-  expected: Expectation;
-  label: string;
   /** What the last check of `peace` has found. */
   unconverged?: ConvergenceProblem[];
 }
 
-/** The state that was recorded before the first fault. */
-export interface ScenarioBaseline {
-  routes: Record<string, string[]>;
+export interface ExpectationContext {
+  lab: ScenarioTestEnvironment;
+  scenario: Scenario;
+  /** Each node's routes from before the first fault. */
+  initialRoutes: Record<string, string[]>;
+  /** The faults that have been injected, and not healed. */
+  faults: Fault[];
 }
 
 /**
@@ -60,51 +72,46 @@ export interface ScenarioBaseline {
  * when `final` is set.
  */
 export async function checkExpectation(
-  lab: ScenarioTestEnvironment,
-  scenario: Scenario,
-  pending: PendingExpectation,
-  baseline: ScenarioBaseline,
+  context: ExpectationContext,
+  expected: Expectation,
+  period: ExpectationPeriod,
   final: boolean,
 ): Promise<string[]> {
-  const { expected } = pending;
+  const { lab, scenario, initialRoutes } = context;
   const wrong: string[] = [];
   for (const [address, where] of Object.entries(expected.carried ?? {}))
-    wrong.push(...(await checkAddressLocation(lab, address, splitNicRef(where))));
+    wrong.push(...(await checkAddressLocation(context, address, parseNicRef(where))));
   for (const [where, wanted] of Object.entries(expected.health ?? {})) {
-    const { node, nic } = splitNicRef(where);
+    const { node, nic } = parseNicRef(where);
     const seen = (await lab.status(node))?.nics.find((candidate) => candidate.name === nic);
     const found = seen ? [seen.health, seen.reason].filter(Boolean).join(' ') : 'missing from the status';
     if (found !== wanted && !(wanted === 'down' && seen?.health === 'down'))
       wrong.push(`interface ${where} is ${found}, expected ${wanted}`);
   }
   for (const [where, wanted] of Object.entries(expected.ports ?? {}))
-    wrong.push(...(await checkBondPorts(lab, splitNicRef(where), wanted)));
+    wrong.push(...(await checkBondPorts(lab, parseNicRef(where), wanted)));
   for (const node of expected.routesKept ?? [])
-    wrong.push(...checkRoutes(node, baseline.routes[node] ?? [], (await lab.kernelState(node)).routes));
+    wrong.push(...checkRoutes(node, initialRoutes[node] ?? [], (await lab.kernelState(node)).routes));
   for (const [node, words] of Object.entries(expected.alarms ?? {})) {
     const raised = (await lab.status(node))?.alarms ?? [];
     const has = raised.map(({ what }) => what).join(', ') || 'none';
     for (const word of words)
-      if (
-        !raised.some(
-          ({ what, text }) =>
-            what === word || (word.includes(': ') && beginsWithExpectedText(`${what}: ${text}`, word)),
-        )
-      )
+      if (!raised.some((alarm) => matchesAlarm(alarm, word)))
         wrong.push(`${node} did not raise the expected alarm ${word} (active alarms: ${has})`);
   }
   wrong.push(...(await checkClusterStatus(lab, scenario, expected)));
   if (expected.peace) {
     const hasNewFile = scenario.steps.some(({ fault }) => fault?.startsWith('new-file'));
     const inForce = hasNewFile ? scenarioAfterConfigChange(scenario) : scenario;
-    pending.unconverged = await findConvergenceProblems(lab, inForce, expected.peace);
-    wrong.push(...pending.unconverged.map(formatConvergenceProblem));
+    period.unconverged = await findConvergenceProblems(lab, inForce, expected.peace);
+    wrong.push(...period.unconverged.map(formatConvergenceProblem));
   }
   for (const address of expected.dark ?? []) wrong.push(...checkUnreachable(lab, address));
-  const injectedAt = pending.until - expected.within;
+  const injectedAt = period.until - expected.within;
   if (expected.answers && !expected.throughout && !final && lab.now() < injectedAt + OUTAGE_DETECTION_MS)
     wrong.push('it is too early to tell whether the address answers');
   for (const address of expected.answers ?? []) wrong.push(...checkReachable(lab, address));
+  for (const name of expected.served ?? []) wrong.push(...checkServed(context, name));
   for (const [where, mac] of Object.entries(expected.neighbour ?? {})) {
     const [client = '', address = ''] = where.split(' ');
     const found = await lab.neighbour(client, address);
@@ -116,15 +123,49 @@ export async function checkExpectation(
     const got = lab.multicastReceived(node, lab.now() - 300) > 0;
     if (got !== expected.multicast) wrong.push(`the multicast stream ${got ? 'arrives' : 'does not arrive'}`);
   }
-  if (final) wrong.push(...checkEventCounts(lab, expected, pending), ...checkTraffic(lab, pending));
+  if (final) wrong.push(...checkEventCounts(lab, expected, period), ...checkTraffic(lab, expected, period));
   return wrong;
 }
 
-async function checkAddressLocation(lab: ScenarioTestEnvironment, address: string, where: NicRef): Promise<string[]> {
+/** `word` is an alarm's code, or the beginning of `code: text`. */
+function matchesAlarm({ what, text }: { what: string; text: string }, word: string): boolean {
+  return what === word || (word.includes(': ') && beginsWithExpectedText(`${what}: ${text}`, word));
+}
+
+/** Pings alone do not show a dead service, because its node still answers them. */
+function checkServed({ lab, scenario, faults }: ExpectationContext, name: string): string[] {
+  const addresses = packageAddresses(scenario).filter((it) => it.package === name);
+  if (addresses.length === 0) return [`package ${name} has no address`];
+  return addresses.flatMap(({ address }) => {
+    const node = lab.currentOwner(address);
+    if (node === null) return [`no node answers for ${address} of package ${name}`];
+    const stopped = faults.flatMap((it) =>
+      it.fault === 'service-off' && it.package === name && it.node === node ? it : [],
+    );
+    const pkg = stopped.length > 0 ? findPackage(configFilesOf(scenario).forNode(node), name) : undefined;
+    if (pkg && isServiceDead(pkg, node, stopped))
+      return [`${address} is on ${node}, where the service of package ${name} has failed`];
+    const isProbed = lab.probes().some((probe) => probe.address === address);
+    return isProbed ? checkReachable(lab, address) : [];
+  });
+}
+
+const configFilesOf = memoizeByObject((scenario: Scenario) => new ScenarioConfigFiles(scenario));
+
+async function checkAddressLocation(
+  { lab, scenario }: ExpectationContext,
+  address: string,
+  where: NicRef,
+): Promise<string[]> {
   const { addresses } = await lab.kernelState(where.node);
-  const on = Object.keys(addresses).filter((nic) =>
-    addresses[nic]!.some((candidate) => candidate.split('/')[0] === address),
-  );
+  const devices = Object.keys(addresses);
+  const macs = allFloatingAddresses(scenario).flatMap(({ mac }) => mac ?? []);
+  // An address with a virtual MAC address is on a macvlan, which counts as the interface below it.
+  const lowerOf = (device: string): string =>
+    devices.find((nic) => macs.some((mac) => macvlanName(nic, mac) === device)) ?? device;
+  const on = devices
+    .filter((device) => addresses[device]!.some((candidate) => candidate.split('/')[0] === address))
+    .map((device) => (device === where.nic ? device : lowerOf(device)));
   return on.length === 1 && on[0] === where.nic
     ? []
     : [`${address} is on ${on.join(' and ') || 'no interface'} of ${where.node}, expected only on ${where.nic}`];
@@ -179,20 +220,19 @@ function silentAt(probe: ClientProbeReport, now: Ms): boolean {
   return probe.answered === 0 || (last !== undefined && last.toMs >= now - 2);
 }
 
-function checkEventCounts(lab: ScenarioTestEnvironment, expected: Expectation, pending: PendingExpectation): string[] {
+function checkEventCounts(lab: ScenarioTestEnvironment, expected: Expectation, period: ExpectationPeriod): string[] {
   return Object.entries(expected.events ?? {}).flatMap(([key, count]) => {
     const [node, event] = key.split(' ');
     const seen = lab
       .journal()
       .filter(
-        (entry) =>
-          entry.node === node && entry.event === event && entry.at >= pending.from && entry.at <= pending.until,
+        (entry) => entry.node === node && entry.event === event && entry.at >= period.from && entry.at <= period.until,
       );
     return seen.length === count ? [] : [`${node} logged the event ${event} ${seen.length} times, expected ${count}`];
   });
 }
 
-function checkTraffic(lab: ScenarioTestEnvironment, { expected: { traffic }, from }: PendingExpectation): string[] {
+function checkTraffic(lab: ScenarioTestEnvironment, { traffic }: Expectation, { from }: ExpectationPeriod): string[] {
   if (traffic === undefined) return [];
   if (lab.name !== 'simulator') return ['the expectation "traffic" works only in the simulator'];
   const { lost, reset } = (lab as SimulatorLab).trafficSince(from);
@@ -253,9 +293,9 @@ async function checkClusterStatus(
     if (found !== wanted) wrong.push(`the heartbeat path ${where} is ${found}, expected ${wanted}`);
   }
   for (const [node, words] of Object.entries(expected.noAlarms ?? {})) {
-    const raised = (await lab.status(node))?.alarms.map((alarm) => alarm.what) ?? ['no-answer'];
-    const bad = words.length === 0 ? raised : raised.filter((what) => words.includes(what));
-    if (bad.length > 0) wrong.push(`${node} raised an unexpected alarm: ${bad.join(', ')}`);
+    const raised = (await lab.status(node))?.alarms ?? [{ what: NO_ANSWER, text: '' }];
+    const bad = raised.filter((alarm) => words.length === 0 || words.some((word) => matchesAlarm(alarm, word)));
+    if (bad.length > 0) wrong.push(`${node} raised an unexpected alarm: ${bad.map(({ what }) => what).join(', ')}`);
   }
   for (const [node, wanted] of Object.entries(expected.gate ?? {})) {
     const found = (await lab.status(node))?.gate ?? 'missing from the status';
@@ -446,9 +486,4 @@ export function describeEventLogEntry(entry: JournalEntry & { node: string }): s
   const change = entry.from !== undefined || entry.to !== undefined ? ` ${entry.from ?? '?'} → ${entry.to ?? '?'}` : '';
   const address = entry.address !== undefined ? ` ${entry.address}` : '';
   return `${entry.node} ${entry.event} ${subject}${change}${address} (${entry.cause})`.replace(/ +/g, ' ');
-}
-
-function splitNicRef(text: string): NicRef {
-  const [node, nic] = text.split('.');
-  return { node: node!, nic: nic ?? '' };
 }

@@ -1,6 +1,7 @@
 /** Finds errors in a scenario that is syntactically valid but would pass without testing anything. */
 import { unknownNameMessage } from '../config/problem.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
+import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
 
 export interface ScenarioMistake {
   /** The path of keys to the error in the scenario file. */
@@ -8,7 +9,8 @@ export interface ScenarioMistake {
   text: string;
 }
 
-export function findScenarioMistakes({ topology, before, steps, until }: Scenario): ScenarioMistake[] {
+export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
+  const { topology, before, steps, until } = scenario;
   const injections = [
     ...before.map((fault, i) => ({ at: ['before', i], fault })),
     ...steps.flatMap(({ fault, heal }, i) => [
@@ -18,7 +20,8 @@ export function findScenarioMistakes({ topology, before, steps, until }: Scenari
   ];
   return [
     ...findSplitAggregates(topology),
-    ...injections.flatMap(({ at, fault }) => validateFault(topology, fault).map((text) => ({ at, text }))),
+    ...findUnknownExpectedNames(scenario).map(({ path, text }) => ({ at: [...path], text })),
+    ...injections.flatMap(({ at, fault }) => validateFault(scenario, fault).map((text) => ({ at, text }))),
     ...steps.flatMap((step, i) =>
       step.at > until
         ? [{ at: ['steps', i, 'at'], text: 'this step comes after the end of the scenario. Increase "until".' }]
@@ -38,26 +41,28 @@ function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMis
   );
 }
 
-function validateFault(topology: Scenario['topology'], text: string): string[] {
+function validateFault(scenario: Scenario, text: string): string[] {
   try {
-    return findUnknownNames(topology, parseFault(text)).map((what) => `${text}: ${what}`);
+    return findUnknownNames(scenario, parseFault(text)).map((what) => `${text}: ${what}`);
   } catch (error) {
     return [`${text}: ${(error as Error).message}`];
   }
 }
 
 /**
- * Reports the names in the fault that the topology does not define. NICs can be renamed, so the lab checks them
+ * Reports the names in the fault that the scenario does not define. NICs can be renamed, so the lab checks them
  * instead.
  */
-function findUnknownNames(topology: Scenario['topology'], fault: Fault): string[] {
-  const { switches, trunks, nodes, clients, fences, router } = topology;
+function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
+  const { switches, trunks, nodes, clients, fences, router } = scenario.topology;
   if (['router-off', 'bgp-off', 'stale-route', 'swap-provider-ids'].includes(fault.fault) && router === undefined)
     return ['the topology has no router'];
   const members = [...Object.keys(nodes), 'arbiter'];
   const named: [what: string, name: string, known: string[]][] = [];
   if ('at' in fault && fault.at) named.push(['node', fault.at.node, Object.keys(nodes)]);
   if ('node' in fault) named.push(['node', fault.node, Object.keys(nodes)]);
+  if ('package' in fault && fault.package !== undefined)
+    named.push(['package', fault.package, knownPackages(scenario)]);
   if ('switch' in fault) named.push(['switch', fault.switch, switches]);
   // A one-way fault names a trunk in its direction of travel, so accept both orders.
   if ('trunk' in fault && fault.trunk !== undefined)

@@ -92,7 +92,7 @@ export interface ScenarioReport {
    */
   twoHolders: { totalMs: Ms; overlaps: SplitBrainInterval[] } | null;
   /**
-   * Each fault, heal and command, with the longest client outage that ended before the next one. A value of 0 means no
+   * Each fault, heal and command, with the longest client outage that began before the next one. A value of 0 means no
    * outage above 5 ms.
    */
   acts: {

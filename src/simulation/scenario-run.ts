@@ -4,6 +4,7 @@
  * (`always`).
  */
 import { setImmediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
@@ -14,10 +15,9 @@ import {
   describeEventLogEntry,
   longestOutageMs,
   withoutStartupDowntime,
-  checkExpectation,
-  type ScenarioBaseline,
-  type PendingExpectation,
+  type ExpectationContext,
 } from './expectations.js';
+import { findStandingConditions, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
 import { describeSplitBrain } from './invariant/single-owner.js';
 import { SimulatedClusterView } from './invariant/scene.js';
 import {
@@ -49,6 +49,8 @@ export interface ScenarioRunOptions {
   signal?: AbortSignal;
 }
 
+/** A gap dates from the last reply, which precedes its cause. It becomes an outage after this time. */
+const GAP_MIN_MS: Ms = 5;
 /** The maximum number of invariant violations that are reported for one run. */
 const VIOLATIONS_MAX = 10;
 /** The interval at which pending expectations are checked, in scenario time. */
@@ -102,7 +104,7 @@ function describeStepAction({
 
 /** Parses `NODE: COMMAND` into the node name and the command's arguments. */
 function parseNodeCommand(text: string): [string, string[]] {
-  const match = /^([a-z0-9]+): *(.+)$/.exec(text);
+  const match = /^([^\s:]+): *(.+)$/.exec(text);
   if (!match)
     throw new Error(
       `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
@@ -118,7 +120,7 @@ class ScenarioRun {
   readonly #options: ScenarioRunOptions;
   readonly #startupPings: StartupPingLossTracker;
   readonly #timeline: TimelineLine[] = [];
-  readonly #baseline: ScenarioBaseline = { routes: {} };
+  readonly #context: ExpectationContext;
   #pending: PendingExpectation[] = [];
   readonly #reportedEventCounts: Record<string, number> = {};
   #outages: ScenarioReport['outages'] = [];
@@ -137,6 +139,7 @@ class ScenarioRun {
     this.#scenario = scenario;
     this.#lab = lab;
     this.#options = options;
+    this.#context = { lab, scenario, initialRoutes: {}, faults: [] };
     this.#startupPings = new StartupPingLossTracker(
       lab,
       packageAddresses(scenario).map(({ address }) => address),
@@ -147,10 +150,10 @@ class ScenarioRun {
     if (this.#options.record !== undefined) this.#lab.record(this.#options.record);
     await this.#lab.build(this.#scenario);
     for (const node of Object.keys(this.#scenario.topology.nodes))
-      this.#baseline.routes[node] = (await this.#lab.kernelState(node)).routes;
+      this.#context.initialRoutes[node] = (await this.#lab.kernelState(node)).routes;
     this.#startInvariantChecks();
     const before = this.#scenario.before.map(parseFault);
-    for (const fault of before) await this.#lab.injectFault(fault);
+    for (const fault of before) await this.#inject(fault);
     const off = before.flatMap((fault) => (isOff(fault) ? [fault.node] : []));
     for (const node of Object.keys(this.#scenario.topology.nodes)) {
       if (off.includes(node)) continue;
@@ -204,7 +207,8 @@ class ScenarioRun {
       if (now >= mildFrom) this.#scene?.invariants.arm();
       if (next && nextAt <= now) {
         steps.shift();
-        await this.#checkExpectations(next.at);
+        const isOnlyNote = describeStepAction(next) === null && next.expect === undefined;
+        if (!isOnlyNote) await this.#checkExpectations(next.at);
         await this.#runStep(next);
         late += this.#lab.now() - now;
       } else if (now >= until && this.#pending.length === 0) break;
@@ -267,9 +271,10 @@ class ScenarioRun {
     }));
   }
 
+  /** Returns the outages that began in that period, however long they lasted. */
   #clientOutagesBetween(from: Ms, to: Ms): ScenarioReport['acts'][number]['felt'] {
     return this.#probes().map((probe) => {
-      const gaps = probe.gaps.filter((gap) => gap.toMs > from && gap.toMs <= to);
+      const gaps = probe.gaps.filter(({ fromMs }) => fromMs + GAP_MIN_MS > from && fromMs + GAP_MIN_MS <= to);
       return { client: probe.client, address: probe.address, longestMs: longestOutageMs({ ...probe, gaps }) };
     });
   }
@@ -310,17 +315,18 @@ class ScenarioRun {
   }
 
   async #runStep(step: ScenarioStep): Promise<void> {
+    const standing = step.expect ? await findStandingConditions(this.#context, step.expect) : [];
     const at = this.#lab.now();
     const stepAction = describeStepAction(step);
     if (stepAction) this.#acts.push({ at, ...stepAction, felt: [] });
     if (step.say !== undefined) this.#line({ at, what: 'say', text: step.say });
     if (step.fault !== undefined) {
       this.#line({ at, what: 'fault', text: step.fault });
-      await this.#lab.injectFault(parseFault(step.fault));
+      await this.#inject(parseFault(step.fault));
     }
     if (step.heal !== undefined) {
       this.#line({ at, what: 'heal', text: step.heal });
-      await this.#lab.clearFault(parseFault(step.heal));
+      await this.#heal(parseFault(step.heal));
     }
     if (step.do !== undefined) await this.#operate(step.do, step.exit);
     if (step.ask !== undefined) {
@@ -331,9 +337,25 @@ class ScenarioRun {
     if (step.expect) {
       const label = step.fault ?? step.heal ?? step.do ?? step.ask ?? `at ${step.at} ms`;
       const { expect: expected } = step;
-      const dueAt = step.at + expected.within;
-      this.#pending.push({ from: at, until: this.#lab.now() + expected.within, dueAt, expected, label });
+      this.#pending.push({
+        from: at,
+        until: this.#lab.now() + expected.within,
+        stepAt: step.at,
+        expected,
+        standing,
+        label,
+      });
     }
+  }
+
+  async #inject(fault: Fault): Promise<void> {
+    await this.#lab.injectFault(fault);
+    this.#context.faults.push(fault);
+  }
+
+  async #heal(fault: Fault): Promise<void> {
+    await this.#lab.clearFault(fault);
+    this.#context.faults = this.#context.faults.filter((it) => !isDeepStrictEqual(it, fault));
   }
 
   async #operate(command: string, exit: number): Promise<void> {
@@ -348,19 +370,14 @@ class ScenarioRun {
       });
   }
 
-  /**
-   * Checks the pending expectations. `nextAt` is the scheduled time of the step that is about to run, and expectations
-   * that are due by then get their final check now.
-   */
+  /** `nextAt` is the scheduled time of the step that is about to run. */
   async #checkExpectations(nextAt = -Infinity): Promise<void> {
     const still: PendingExpectation[] = [];
     for (const pending of this.#pending) {
-      const { throughout, events, traffic } = pending.expected;
-      const waits = throughout || events !== undefined || traffic !== undefined;
-      const over = this.#lab.now() >= pending.until || (waits && pending.dueAt <= nextAt);
-      const wrong = await checkExpectation(this.#lab, this.#scenario, pending, this.#baseline, over);
-      if (wrong.length > 0 && (over || pending.expected.throughout)) this.#fail(pending, wrong);
-      else if (wrong.length === 0 && (over || !waits)) {
+      const wrong = await judgeExpectation(this.#context, pending, nextAt);
+      if (wrong === 'undecided') still.push(pending);
+      else if (wrong.length > 0) this.#fail(pending, wrong);
+      else {
         const at = this.#lab.now();
         this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
         this.#line({
@@ -368,7 +385,7 @@ class ScenarioRun {
           what: 'met',
           text: `${pending.label}: as expected${this.#outageSince(pending.from)}`,
         });
-      } else still.push(pending);
+      }
     }
     this.#pending = still;
   }

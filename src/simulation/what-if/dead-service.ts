@@ -20,18 +20,26 @@ export function serviceFailureTimes(
     const fault = what === 'fault' ? parseFault(text) : null;
     return fault?.fault === 'service-off' && fault.package === pkg.name ? { node: fault.node, nth: fault.nth, at } : [];
   });
-  const failing = new Map<string, number[]>();
+  const failures = [...earlier, ...injected];
   const failedAt = new Map<string, Ms>();
-  for (const { node, nth, at } of [...earlier, ...injected]) {
-    if (nth !== undefined) failing.set(node, [...(failing.get(node) ?? []), nth]);
-    if (!failedAt.has(node) && (nth === undefined || showsDeadService(pkg, node, failing.get(node)!)))
-      failedAt.set(node, at);
+  for (const [i, { node, at }] of failures.entries()) {
+    const soFar = failures.slice(0, i + 1).filter((it) => it.node === node);
+    if (!failedAt.has(node) && isServiceDead(pkg, node, soFar)) failedAt.set(node, at);
   }
   return failedAt;
 }
 
-/** As in `baton status`, weighted checks show an outage only if every check of the service fails. */
-function showsDeadService({ checks = [] }: Package, node: string, numbers: readonly number[]): boolean {
+/**
+ * Each failure is that of the n-th health check on the node, or of the whole service. As in `baton status`, weighted checks show an
+ * outage only if every check of the service fails.
+ */
+export function isServiceDead(
+  { checks = [] }: Package,
+  node: string,
+  failures: readonly { nth?: number | undefined }[],
+): boolean {
+  const numbers = failures.map(({ nth }) => nth);
+  if (numbers.includes(undefined)) return true;
   const failing = checks.filter((check, i) => numbers.includes(i + 1) && checkRunsOn(check, node));
   const ofService = checks.filter((check) => testsService(check, node));
   return (
