@@ -360,6 +360,9 @@ export class TakeoverBench {
       case 'ping-from':
       case 'sample-senders':
       case 'watch-clients':
+      case 'listen-on-ports':
+      case 'send-port-frame':
+      case 'set-active-port':
         return;
     }
   }

@@ -16,6 +16,7 @@ import { bridgedNetConfig } from '../poller/bridged.js';
 import { forgetMissingPolls } from '../poller/connectivity.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { fullPollIntervalMs } from '../poller/window.js';
+import { restartMeasurement } from '../quality/quality.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { capMissCount, isDormant, leaveCurrentPhase } from '../targets/contact.js';
 import { hasAnsweringPingTarget, isSilenceEvidence } from '../targets/target.js';
@@ -142,6 +143,7 @@ function reviewTrial(context: HealthContext, nic: BondedNic, trial: PortTrial): 
   const hasChanged = to?.role === 'active';
   if (hasChanged && lastTargetReplyAt(nic) > to.roleSince) {
     endTrial(context, nic);
+    for (const it of nicsOnSameBond(context, nic)) restartMeasurement(context, it);
     setPortVerdict(context, nic, to, { health: 'up' });
     if (from?.role === 'backup') setPortVerdict(context, nic, from, { health: 'failed', reason: 'unreachable' });
     return;

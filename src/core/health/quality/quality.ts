@@ -11,10 +11,10 @@
 import type { LinkQualityStatus } from '../../reporting/link-status.js';
 import { retainEntries } from '../../configured/removed-names.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
-import type { NetState } from '../interfaces/nic-state.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { netQualityOf, qualityOf, receptions } from './access.js';
+import { netQualityOf, nicQualityOf, qualityOf, receptions } from './access.js';
 import { updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
 import { logDeadParts } from './dead-parts.js';
@@ -113,6 +113,20 @@ export function discardUnsteadySamples({ env, state, now }: HealthContextWithout
   const quality = qualityOf(state);
   quality.unsteadyUntil = now + paceOf(env.cluster).sampleMs;
   for (const net of Object.values(quality.nets)) for (const path of receptions(net)) path.open = null;
+}
+
+/**
+ * Measures the paths of a NIC anew, after the part that lost its frames has been taken out of use. A new series of probes
+ * makes the other ends do the same.
+ */
+export function restartMeasurement(context: HealthContextWithoutActions, { net, nic }: NicState): void {
+  const own = nicQualityOf(netQualityOf(context.state, net), nic);
+  own.witness = [];
+  for (const pair of Object.values(own.pairs)) {
+    pair.series++;
+    if (pair.reception) discardEvidence(pair.reception);
+  }
+  discardUnsteadySamples(context);
 }
 
 /** Forgets the NICs and networks that a new configuration no longer has. */

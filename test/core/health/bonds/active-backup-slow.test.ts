@@ -30,6 +30,14 @@ describe('with bondPorts: steer', () => {
     expect(ports()).toEqual(['active up', 'backup failed unreachable']);
   });
 
+  test('the losses of a port that was left do not count against the bond', async () => {
+    const { play, events } = await start();
+    for (const fault of ['both alpha.eth0', 'out alpha.eth1', 'in alpha.eth0', 'both alpha.eth1'])
+      await play(`drop ${fault}`, 'wait 1.5', `heal drop ${fault}`, 'wait 1.5');
+    expect(events('port-steered')).toHaveLength(4);
+    expect(events('package').filter(({ node }) => node === 'beta')).toEqual([]);
+  });
+
   test('a port that is dead from the start is left', async () => {
     const { play, ports } = await start({ before: ['drop both alpha.eth0'] });
     await play('wait 2');

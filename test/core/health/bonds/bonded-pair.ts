@@ -67,7 +67,7 @@ export async function startBondedPair(name: string, { net = {}, before = [], edi
       ...new Set(events('port-health').map(({ node, evidence }) => `${node}.${String(evidence!['port'])}`)),
     ],
     /** Takes the steps, and returns the time for which the client had no answer. It pings once a millisecond. */
-    async outageMs(...steps: Step[]) {
+    outageMs: async (...steps: Step[]) => {
       const unanswered = () => lab.probes()[0]!.sent - lab.probes()[0]!.answered;
       const earlier = unanswered();
       await play(...steps);
