@@ -4,7 +4,7 @@
  *     alpha, beta: eth0 ── edge ──uplink── core ── client, router        With LACP, both ports lead to a bond of `core`.
  *                  eth1 ───────────────────┘
  */
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { monotonicMs, NetworkProbeProcess, proberExecutablePath } from '../../../drivers/namespaces/prober.js';
@@ -15,6 +15,7 @@ import {
   runOrThrow,
   setSysctls,
 } from '../../../drivers/namespaces/shell.js';
+import { createTempDirectory } from '../../kit/directory.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import { prioritizePacketProcessing } from './cluster.js';
@@ -147,7 +148,7 @@ export async function withBaton<T>(
   { bondPorts, mac, programOfBeta }: BatonOptions,
   use: (daemons: Daemons) => Promise<T>,
 ): Promise<T> {
-  const folder = mkdtempSync('/var/lib/bonds-');
+  const folder = createTempDirectory('bonds', '/var/lib');
   const [config, key] = [`${folder}/cluster.yaml`, `${folder}/key`];
   const netsOf = (node: NodeName): object => ({
     public: { primary: nic, address: [`10.77.0.${HOST_NUMBERS[node]}/24`] },
