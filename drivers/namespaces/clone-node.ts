@@ -6,6 +6,7 @@ import { cp, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scenario } from '../scenario/scenario.js';
 import { DaemonProcess } from './daemon-process.js';
+import type { LabIsolation } from './isolation.js';
 import { labDirectory, removeNamespace } from './names.js';
 import { runIpBatch } from './shell.js';
 import { SWITCH_BRIDGE_NAME, setUpNode, waitForLinksUp } from './topology.js';
@@ -20,6 +21,7 @@ export async function cloneNode(
   scenario: Scenario,
   prefix: string,
   node: string,
+  isolation: LabIsolation | undefined,
 ): Promise<UndoFault> {
   const name = `${node}copy`;
   const namespace = wire.namespaceOf(name);
@@ -36,7 +38,7 @@ export async function cloneNode(
   await waitForLinksUp(namespace);
   await mkdir(folder, { mode: 0o700 });
   await cp(join(from, STATE), join(folder, STATE), { recursive: true });
-  const daemon = new DaemonProcess({ node, namespace, folder, config: join(from, 'cluster.yaml') });
+  const daemon = new DaemonProcess({ node, namespace, folder, config: join(from, 'cluster.yaml'), isolation });
   await daemon.start();
   return async () => {
     await daemon.end('SIGKILL');

@@ -1,6 +1,6 @@
 /** Runs one node's batond as a real process in the node's network namespace, and injects faults into it. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, openSync, readFileSync, readdirSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +10,8 @@ import type { JournalLine } from '../../src/client/document.js';
 import type { NodeStatus } from '../../src/core/status.js';
 import { packageRoot } from '../../src/config/version.js';
 import type { CommandResult } from '../lab.js';
+import type { LabIsolation } from './isolation.js';
+import { signalAll } from './power.js';
 import { runUnchecked } from './shell.js';
 
 /** A multiplier for the timeouts, for emulated CPUs. BATON_LAB_PATIENCE=4 makes them four times as long. */
@@ -31,6 +33,7 @@ export interface DaemonLocation {
   /** This node's own directory, in which `run`, `state` and `log` are created. */
   folder: string;
   config: string;
+  isolation?: LabIsolation | undefined;
 }
 
 interface Running {
@@ -112,7 +115,8 @@ export class DaemonProcess {
    * is not ready in time, this throws an Error with the end of its log.
    */
   async start(): Promise<void> {
-    const { node, namespace, folder, config } = this.#location;
+    const { node, folder, config } = this.#location;
+    await rm(this.#pidFile, { force: true });
     for (const name of ['run', 'state']) await mkdir(join(folder, name), { recursive: true, mode: 0o700 });
     if (this.#diskLost) await emptyDirectory(this.stateDirectory);
     this.#diskLost = false;
@@ -129,7 +133,8 @@ export class DaemonProcess {
       '--state-dir',
       join(folder, 'state'),
     ];
-    const child = spawn('ip', ['netns', 'exec', namespace, this.runtime, this.program, ...daemon], {
+    const [launcher, ...words] = this.#onNode([this.runtime, this.program, ...daemon], this.#pidFile);
+    const child = spawn(launcher, words, {
       detached: true,
       stdio: ['ignore', log, log],
     });
@@ -146,6 +151,26 @@ export class DaemonProcess {
       if (this.#running === running) this.#running = null;
     });
     await this.#untilReady(running);
+  }
+
+  #onNode(command: readonly string[], pidFile?: string): [string, ...string[]] {
+    const { namespace, isolation } = this.#location;
+    return isolation?.wrap(namespace, command, pidFile) ?? ['ip', 'netns', 'exec', namespace, ...command];
+  }
+
+  get #pidFile(): string {
+    return join(this.#location.folder, 'host.pid');
+  }
+
+  /** An isolated daemon is a child of the process that was started. */
+  #pidOf({ child }: Running): number {
+    const written = existsSync(this.#pidFile) ? Number(readFileSync(this.#pidFile, 'utf8')) : 0;
+    return written > 0 ? written : child.pid!;
+  }
+
+  #kill(running: Running, signal: NodeJS.Signals): void {
+    const { exitCode, signalCode } = running.child;
+    if (exitCode === null && signalCode === null) signalAll([this.#pidOf(running)], signal);
   }
 
   async #untilReady(running: Running): Promise<void> {
@@ -207,17 +232,17 @@ export class DaemonProcess {
 
   signal(signal: NodeJS.Signals): void {
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') this.#frozen = signal === 'SIGSTOP';
-    this.#running?.child.kill(signal);
+    if (this.#running) this.#kill(this.#running, signal);
   }
 
   /** Signals the daemon and waits for it to exit. If it does not exit in time, it is killed and an Error is thrown. */
   async end(signal: NodeJS.Signals): Promise<void> {
     const running = this.#running;
     if (!running) return;
-    running.child.kill(signal);
+    this.#kill(running, signal);
     const late = sleep(END_WITHIN_MS, 'late' as const, { ref: false });
     if ((await Promise.race([running.ended, late])) === 'late') {
-      running.child.kill('SIGKILL');
+      this.#kill(running, 'SIGKILL');
       await running.ended;
       throw new Error(
         `${this.#location.node}: batond did not exit within ${END_WITHIN_MS / 1000} s after ${signal}\n${this.#logTail()}`,
@@ -233,7 +258,7 @@ export class DaemonProcess {
   async killAt(n: number): Promise<() => Promise<boolean>> {
     const running = this.#running;
     if (!running?.child.pid) throw new Error(`${this.#location.node}: cannot kill batond, because it is not running`);
-    const task = taskNamed(running.child.pid, NETLINK_THREAD_NAME);
+    const task = taskNamed(this.#pidOf(running), NETLINK_THREAD_NAME);
     if (task === null) throw new Error(`${this.#location.node}: batond has no thread named ${NETLINK_THREAD_NAME}`);
     const tracer = spawn(
       'strace',
@@ -263,14 +288,15 @@ export class DaemonProcess {
 
   /** Runs `baton` with these arguments in the daemon's network namespace. */
   runCommand(args: readonly string[]): Promise<CommandResult> {
-    const { namespace, folder, config } = this.#location;
+    const { folder, config } = this.#location;
     const env = {
       ...process.env,
       BATON_CONFIG: config,
       BATON_RUN_DIR: join(folder, 'run'),
       BATON_STATE_DIR: join(folder, 'state'),
     };
-    return runUnchecked('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...args], '', env);
+    const [launcher, ...words] = this.#onNode([process.execPath, this.program, ...args]);
+    return runUnchecked(launcher, words, '', env);
   }
 }
 

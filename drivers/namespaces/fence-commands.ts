@@ -17,8 +17,12 @@ const FOLDER = '/lab/';
 
 /** Returns the scenario with the fence commands' real paths substituted. */
 export function withFenceCommandPaths(scenario: Scenario, prefix: string): Scenario {
-  const text = JSON.stringify(scenario.cluster).replaceAll(`"${FOLDER}`, `"${labCommandDirectory(prefix)}/`);
-  return { ...scenario, cluster: JSON.parse(text) as Scenario['cluster'] };
+  const { cluster, later, differs, files } = scenario;
+  const text = JSON.stringify({ cluster, later, differs, files }).replaceAll(
+    `"${FOLDER}`,
+    `"${labCommandDirectory(prefix)}/`,
+  );
+  return { ...scenario, ...(JSON.parse(text) as Partial<Scenario>) };
 }
 
 export async function installFenceCommands(scenario: Scenario, wire: LabNetwork, prefix: string): Promise<void> {

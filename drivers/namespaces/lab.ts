@@ -12,6 +12,8 @@ import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.
 import { isReachabilityFault, isRoutingFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { scenarioFaults } from '../scenario/scenario-faults.js';
+import { withStandIns } from '../scenario/stand-ins.js';
+import { LabIsolation } from './isolation.js';
 import { installLaterFile } from './later-file.js';
 import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
@@ -112,9 +114,16 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   /** The first error from a background task. It is thrown at the scenario's next step. */
   #failure: Error | null = null;
   #startTime = monotonicMs();
+  readonly #isIsolated: boolean;
+  #isolation: LabIsolation | undefined;
+
+  /** Scenarios run isolated from the host. Tests that exchange process IDs with a daemon cannot. */
+  constructor({ isIsolated = false } = {}) {
+    this.#isIsolated = isIsolated;
+  }
 
   /** Returns the name of the network namespace of a switch, node or client, for inspection from outside. */
-  readonly namespaceOf = (name: string): string => `${this.#prefix}-${name}`;
+  readonly namespaceOf = (name: string): string => `${this.#prefix}-${name.replaceAll('/', '_')}`;
 
   /** Returns the path of a node's `cluster.yaml`, `run`, `state`, or a scenario file `NAME.yaml`. */
   pathOf(node: string, name: string): string {
@@ -135,9 +144,10 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   }
 
   async build(given: Scenario): Promise<void> {
-    const scenario = withFenceCommandPaths(given, this.#prefix);
-    const reason = kernelLabUnavailableReason(scenario);
+    const reason = kernelLabUnavailableReason(given);
     if (reason !== null) throw new Error(reason);
+    const scenario = withFenceCommandPaths(withStandIns(given).scenario, this.#prefix);
+    if (this.#isIsolated) this.#isolation = await LabIsolation.start();
     await removeLeftoverLabs();
     const program = await compileProber();
     const watched = floatingAddressesBySwitch(scenario);
@@ -201,7 +211,13 @@ export class NamespacesLab implements ScenarioTestEnvironment {
           stringify({ cluster: 'drill', key: chosen, ...named, ...recorded }),
         );
       }
-      const daemon = new DaemonProcess({ node, namespace: this.namespaceOf(node), folder, config });
+      const daemon = new DaemonProcess({
+        node,
+        namespace: this.namespaceOf(node),
+        folder,
+        config,
+        isolation: this.#isolation,
+      });
       if (fillable.includes(node)) await mountSmallStateDisk(daemon.stateDirectory);
       this.#daemons.set(node, daemon);
     }
@@ -373,7 +389,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'power-off':
         return this.#powerOff(this.#wire, fault.node);
       case 'copy':
-        return cloneNode(this.#wire, this.#scenario!, this.#prefix, fault.node);
+        return cloneNode(this.#wire, this.#scenario!, this.#prefix, fault.node, this.#isolation);
       case 'disk-full':
         return fillDisk(this.#daemon(fault.node).stateDirectory);
       case 'fence-hang':
@@ -592,6 +608,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     await Promise.allSettled([...daemons, ...probers, this.#ports?.stop(), this.#arbiter?.stop(), this.#line?.stop()]);
     await this.#services?.stop();
     await Promise.allSettled(this.#disks.map((disk) => disk.stop()));
+    await this.#isolation?.stop();
     try {
       await this.#keepRecordings();
     } finally {

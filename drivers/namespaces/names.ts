@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { unmountBelow } from './disk.js';
 import { runUnchecked } from './shell.js';
 
-const NAME = /^bt(\d+)-([0-9a-z]+)-\d+(?:-[a-z0-9]+)?$/;
+const NAME = /^bt(\d+)-([0-9a-z]+)-\d+(?:-[\w-]+)?$/;
 
 /** Returns a process's start time (field 22 of /proc/PID/stat, see proc(5)), or null if the process does not exist. */
 function processStartTime(pid: number): string | null {

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { isProgramInPath } from '../program.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { withStandIns } from '../scenario/stand-ins.js';
 import type { LabUnavailableReason } from '../lab.js';
 import { lagUnavailableReason } from './lag.js';
 import { proberExecutablePath } from './prober.js';
@@ -24,6 +25,8 @@ const ARBITER_PROGRAMS: Record<string, string> = { etcd: 'etcd-server', etcdctl:
 export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableReason {
   if (scenario?.topology.router ?? scenario?.topology.provider)
     return 'a topology with a router or a provider runs only in the simulator. Use --on simulator';
+  const unsupported = scenario ? [...withStandIns(scenario).unsupported] : [];
+  if (unsupported.length > 0) return `the kernel lab has no stand-in for ${unsupported.join(', ')}. Use --on simulator`;
   if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
   if (!canCreateNamespaces())
     return 'running on the kernel needs permission to create network namespaces with their own mounts, sysctls and IPv6. In a container, use docker run --privileged';

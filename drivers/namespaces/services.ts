@@ -6,33 +6,24 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { floatingAddresses } from '../scenario/floating.js';
+import type { HealthCheck, Package } from '../../src/config/cluster.js';
+import { localCheckPort } from '../scenario/lab-checks.js';
+import { parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));
 
-interface WrittenPackage {
-  checks?: { tcp?: number | string; http?: string; weight?: number }[];
-  ports?: (number | string)[];
-}
-
-type WrittenPackages = Record<string, WrittenPackage | null>;
-
-/**
- * Returns a health check's local port, such as 8081 for `http://127.0.0.1:8081/health`. Returns undefined if the check
- * probes another host or is of another kind.
- */
-function localCheckPort(check: { tcp?: number | string; http?: string }): string | undefined {
-  return (
-    /^\d+$/.exec(String(check.tcp))?.[0] ?? /^http:\/\/(?:127\.0\.0\.1|localhost):(\d+)/.exec(check.http ?? '')?.[1]
-  );
+/** Returns the port on which the lab can answer the health check. */
+function servedPort({ target }: HealthCheck): string | undefined {
+  return target.kind === 'dns' ? undefined : localCheckPort(target)?.toString();
 }
 
 /** Returns the package's declared TCP ports, or else the port of its first local health check that has no weight. */
-function clientPorts({ ports, checks = [] }: WrittenPackage): string[] {
-  if (ports) return ports.flatMap((port) => /^(\d+)(?:\/tcp)?$/.exec(String(port))?.[1] ?? []);
-  return checks.flatMap((check) => (check.weight === undefined ? (localCheckPort(check) ?? []) : [])).slice(0, 1);
+function clientPorts({ ports, checks = [] }: Package): string[] {
+  if (ports) return ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? String(port) : []));
+  return checks.flatMap((check) => (check.weight === undefined ? (servedPort(check) ?? []) : [])).slice(0, 1);
 }
 
 export class LabHttpServices {
@@ -46,12 +37,13 @@ export class LabHttpServices {
   readonly #running = new Map<string, ChildProcess>();
 
   constructor(scenario: Scenario, namespaceOf: (node: string) => string) {
-    const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
-    this.#ports = Object.fromEntries(
-      Object.entries(packages).map(([name, given]) => [name, (given?.checks ?? []).map(localCheckPort)]),
-    );
+    const packages = parsedCluster(scenario.cluster)?.packages ?? [];
+    this.#ports = Object.fromEntries(packages.map(({ name, checks = [] }) => [name, checks.map(servedPort)]));
     this.#clientPorts = new Map(
-      floatingAddresses(scenario).map((it) => [it.address, clientPorts(packages[it.package] ?? {})]),
+      floatingAddresses(scenario).map((it) => [
+        it.address,
+        packages.filter(({ name }) => name === it.package).flatMap(clientPorts),
+      ]),
     );
     this.#namespaceOf = namespaceOf;
   }
@@ -79,7 +71,8 @@ export class LabHttpServices {
    * stopped.
    */
   async stopService(node: string, name: string, nth?: number): Promise<UndoFault> {
-    const ports = (this.#ports[name] ?? []).flatMap((port, i) => ((nth ?? i + 1) === i + 1 ? (port ?? []) : []));
+    const checked = (this.#ports[name] ?? []).flatMap((port, i) => ((nth ?? i + 1) === i + 1 ? (port ?? []) : []));
+    const ports = [...new Set(checked)];
     if (ports.length === 0) throw new Error(`package ${name} has no health check that connects to a local port`);
     await Promise.all(ports.map((port) => end(this.#running.get(`${node} ${port}`)!)));
     return async () => void (await Promise.all(ports.map((port) => this.#open(node, port))));

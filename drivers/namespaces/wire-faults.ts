@@ -2,6 +2,7 @@
  * Injects faults into cables, ports, trunks and switches. Each injection returns a function that undoes it. Links are
  * cut and frames are dropped at the switch's end, so nothing changes in the node's own namespace.
  */
+import { splitTrunkNameIntoSwitches } from '../scenario/scenario-layout.js';
 import type { Fault, LossFault } from '../scenario/scenario.js';
 import { PING_BURST, SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import { runIpBatch, loadNftRules } from './shell.js';
@@ -119,7 +120,11 @@ export async function setSwitchPorts(
   all: readonly SwitchPort[],
   state: 'up' | 'down',
 ): Promise<void> {
-  const ports = portsToChange(wire, all, state);
+  const { wiring } = wire;
+  const ends = all.flatMap((port) =>
+    wiring.directCables.includes(port.switch) ? switchPorts(wiring, port.switch) : port,
+  );
+  const ports = portsToChange(wire, ends, state);
   const switches = [...new Set(ports.map((port) => port.switch))];
   await Promise.all(
     switches.map((name) =>
@@ -175,8 +180,8 @@ function lossRule({ percent, frames }: LossFault): string {
 }
 
 /** Returns the two ports of the trunk `A-B`. Either order names a trunk. */
-export function trunkEnds({ trunks }: CablingPlan, name: string): readonly SwitchPort[] {
-  const [near, far] = name.split('-');
+export function trunkEnds({ trunks, switches }: CablingPlan, name: string): readonly SwitchPort[] {
+  const [near, far] = splitTrunkNameIntoSwitches(name, switches);
   const ends = trunks.find((trunk) => [name, `${far}-${near}`].includes(trunk.name))?.ends;
   if (!ends) throw new Error(`the topology has no trunk "${name}"`);
   return ends;
@@ -184,7 +189,7 @@ export function trunkEnds({ trunks }: CablingPlan, name: string): readonly Switc
 
 /** Returns the port through which the second switch of `A-B` is connected to the first. */
 function farPortOfTrunk(wiring: CablingPlan, name: string): SwitchPort {
-  return trunkEnds(wiring, name).find((port) => port.switch === name.split('-')[1])!;
+  return trunkEnds(wiring, name).find((port) => port.switch === splitTrunkNameIntoSwitches(name, wiring.switches)[1])!;
 }
 
 function lossFilters(wire: LabNetwork, fault: LossFault): Filter[] {

@@ -5,6 +5,7 @@
  *     eth0 ═══ veth pair ═══ p1 ┐ bridge sw ┌ p3 ═ trunk ═ p1 ┐ bridge sw ┌ p2 ═══ veth pair ═══ eth1
  *                               └───────────┘                 └───────────┘
  */
+import { splitTrunkNameIntoSwitches } from '../scenario/scenario-layout.js';
 import type { NicRef, Scenario } from '../scenario/scenario.js';
 
 export interface SwitchPort {
@@ -37,6 +38,8 @@ export interface CablingPlan {
   watchers: string[];
   cables: Cable[];
   trunks: Trunk[];
+  /** The switches that stand for a direct cable between two NICs. */
+  directCables: string[];
 }
 
 /** The name of the only NIC of a client or observer host. */
@@ -81,11 +84,11 @@ export function planCabling(topology: Scenario['topology'], watched: readonly st
   );
   watched.forEach((to, n) => lay(watchers[n]!, CLIENT_NIC, to, `02:ba:70:02:${hex(n + 1)}:00`));
   const trunks = topology.trunks.map((name, n): Trunk => {
-    const [left, right] = name.split('-') as [string, string];
+    const [left, right] = splitTrunkNameIntoSwitches(name, topology.switches);
     const end = (to: string, side: number): SwitchPort => nextPort(to, TRUNK_IFINDEX + 2 * n + side, `trunk ${name}`);
     return { name, ends: [end(left, 0), end(right, 1)] };
   });
-  return { switches: topology.switches, nodes, clients, watchers, cables, trunks };
+  return { switches: topology.switches, nodes, clients, watchers, cables, trunks, directCables: topology.cables ?? [] };
 }
 
 /** Returns all cables of a node or client. Throws an Error if there is no such host. */

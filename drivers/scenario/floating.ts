@@ -1,5 +1,6 @@
 /** Extracts the floating addresses from a scenario's configuration file, even if a daemon would reject that file. */
 import { withZone } from '../../src/core/wire/ip.js';
+import { parsedCluster } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';
 
 export interface ScenarioFloatingAddress {
@@ -25,19 +26,23 @@ interface WrittenNodes {
 export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
   const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
   return Object.entries(packages).flatMap(([name, given]) =>
-    (given?.resources ?? []).flatMap(({ address, net, mac }) =>
-      address === undefined || net === undefined
-        ? []
-        : [
-            {
-              package: name,
-              address: withZone(address.split('/')[0]!, net),
-              net,
-              ...(mac !== undefined && { mac: mac.toLowerCase() }),
-            },
-          ],
-    ),
+    (given?.resources ?? []).flatMap(({ address, net: written, mac }, i) => {
+      if (address === undefined) return [];
+      const net = written ?? impliedNet(scenario, name, i);
+      if (net === undefined) return [];
+      return {
+        package: name,
+        address: withZone(address.split('/')[0]!, net),
+        net,
+        ...(mac !== undefined && { mac: mac.toLowerCase() }),
+      };
+    }),
   );
+}
+
+function impliedNet({ cluster }: Scenario, name: string, index: number): string | undefined {
+  const resource = parsedCluster(cluster)?.packages.find((pkg) => pkg.name === name)?.resources[index];
+  return resource?.kind === 'address' ? resource.net : undefined;
 }
 
 /**

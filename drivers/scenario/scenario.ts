@@ -4,14 +4,11 @@
  * it.
  */
 import * as z from 'zod';
+import { name } from '../../src/config/schema/value-schemas.js';
 import { duration } from './fault-argument.js';
 
 export * from './fault.js';
 export { duration, type NicRef } from './fault-argument.js';
-
-const name = z
-  .string()
-  .regex(/^[a-z][a-z0-9]{0,11}$/, 'a name of at most 12 lowercase letters and digits that starts with a letter');
 
 const client = z.strictObject({
   switch: name,
@@ -90,7 +87,9 @@ export const providerSchema = z.strictObject({
 const topology = z.strictObject({
   switches: z.array(name).min(1),
   /** The links between switches. `left-right` connects the switches `left` and `right`. */
-  trunks: z.array(z.string().regex(/^[a-z0-9]+-[a-z0-9]+$/)).default([]),
+  trunks: z.array(z.string()).default([]),
+  /** The entries of `switches` that are direct cables. Each end loses its carrier when the other is cut or off. */
+  cables: z.array(name).optional(),
   /** Maps each node's NICs to the switches that they are plugged into. */
   nodes: z.record(name, z.record(z.string(), name)),
   /** Maps each node's bonds (active-backup or LACP, miimon 100) and teams to the NICs that are their ports. */
@@ -329,6 +328,10 @@ export const scenarioSchema = z.strictObject({
     .prefault({}),
 });
 
-export type Scenario = z.infer<typeof scenarioSchema> & { name: string };
+export type Scenario = z.infer<typeof scenarioSchema> & {
+  name: string;
+  /** The configuration file that the scenario names, and what was assumed about its cluster. */
+  clusterFile?: { path: string; assumed: string[] };
+};
 export type ScenarioStep = Scenario['steps'][number];
 export type Expectation = z.infer<typeof expectation>;

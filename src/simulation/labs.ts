@@ -20,5 +20,5 @@ export async function openScenarioBackend(
     return new SimulatorLab(scenario?.world && { seed: scenario.world.seed });
   }
   const { NamespacesLab, kernelLabUnavailableReason: refusal } = await import('../../drivers/namespaces/lab.js');
-  return refusal(scenario) ?? new NamespacesLab();
+  return refusal(scenario) ?? new NamespacesLab({ isIsolated: true });
 }

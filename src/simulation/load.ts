@@ -1,12 +1,13 @@
 /** Reads scenario files. All errors in a file are reported together, with file, line and column. */
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { z } from 'zod';
 import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
 import { addLineAndColumnToFinding } from '../config/reading/position.js';
 import {
   closestMatch,
+  ClusterFileError,
   TOO_MANY_ERRORS,
   truncateProblemList,
   unlessTooManyErrors,
@@ -16,13 +17,16 @@ import {
 import { readTextFile } from '../config/reading/text-file.js';
 import { packageRoot } from '../config/version.js';
 import { findScenarioMistakes } from './mistakes.js';
+import { namedClusterScenarioSchema, withNamedCluster, type NamedClusterScenario } from './named-cluster.js';
+import { FaultError } from './what-if/fault-error.js';
+import { isRecord } from '../core/wire/json-part.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { FileLimitError } from '../config/reading/bounded-file.js';
 import { shellWord } from '../config/shell-quote.js';
 
 /** Returns the directory of the scenarios that ship with baton. */
-export function scenarioDirectory(): string {
+function scenarioDirectory(): string {
   return fileURLToPath(new URL('scenarios/', packageRoot()));
 }
 
@@ -62,6 +66,10 @@ const WHY: Record<string, string> = {
   EISDIR: 'it is a directory',
 };
 
+function whyUnreadable(error: unknown): string | undefined {
+  return error instanceof FileLimitError ? error.reason : WHY[(error as NodeJS.ErrnoException).code ?? ''];
+}
+
 /** Loads a scenario by path, or by name if it ships with baton. Throws a `ScenarioError` on failure. */
 export function loadScenario(nameOrPath: string): Scenario {
   const path = scenarioPath(nameOrPath);
@@ -69,7 +77,7 @@ export function loadScenario(nameOrPath: string): Scenario {
   try {
     text = readTextFile(path);
   } catch (error) {
-    const why = error instanceof FileLimitError ? error.reason : WHY[(error as NodeJS.ErrnoException).code ?? ''];
+    const why = whyUnreadable(error);
     if (why !== undefined) throw new ScenarioError(`cannot read the scenario ${path}: ${why}`);
     const meant = closestMatch(basename(nameOrPath).replace(/\.ya?ml$/, ''), listScenarios());
     const next = meant === null ? 'to list the included scenarios, run: baton scenario list' : `did you mean ${meant}?`;
@@ -89,19 +97,46 @@ export function parseScenario(text: string, path: string): Scenario {
     });
     throw new ScenarioError(truncateProblemList(messages));
   };
-  const parsed = unlessTooManyErrors(() => scenarioSchema.safeParse(value));
+  const schema = isRecord(value) && typeof value['cluster'] === 'string' ? namedClusterScenarioSchema : scenarioSchema;
+  const parsed = unlessTooManyErrors(() => schema.safeParse(value));
   if (parsed === null) return refuse([TOO_MANY_ERRORS]);
   if (!parsed.success) return refuse(parsed.error.issues.flatMap(findings));
-  const scenario: Scenario = { ...parsed.data, name: basename(path).replace(/\.ya?ml$/, '') };
+  const whole = namesClusterFile(parsed.data) ? loadNamedCluster(parsed.data, path, refuse) : parsed.data;
+  const scenario: Scenario = { ...whole, name: basename(path).replace(/\.ya?ml$/, '') };
   const wrong = findScenarioMistakes(scenario);
   return wrong.length > 0 ? refuse(wrong.map(({ at, text }) => ({ path: [...at], text }))) : scenario;
+}
+
+function namesClusterFile(written: { cluster: unknown }): written is NamedClusterScenario {
+  return typeof written.cluster === 'string';
+}
+
+function loadNamedCluster(
+  written: NamedClusterScenario,
+  scenarioFile: string,
+  refuse: (found: ConfigFinding[]) => never,
+): Omit<Scenario, 'name'> {
+  const path = isAbsolute(written.cluster) ? written.cluster : join(dirname(scenarioFile), written.cluster);
+  let text: string;
+  try {
+    text = readTextFile(path);
+  } catch (error) {
+    const why = whyUnreadable(error) ?? 'there is no such file';
+    return refuse([{ path: ['cluster'], text: `cannot read the configuration file ${path}: ${why}` }]);
+  }
+  try {
+    return withNamedCluster(written, text, path);
+  } catch (error) {
+    if (error instanceof ClusterFileError || error instanceof FaultError) throw new ScenarioError(error.message);
+    throw error;
+  }
 }
 
 /** The keys whose values are free text for human readers. */
 const PROSE = ['title', 'say', 'why'];
 
 function readScenarioYaml(text: string, path: string): ParsedYaml {
-  if (/^(?:cluster: *\S|key:)/m.test(text) && !/^topology:/m.test(text))
+  if (/^(?:cluster: *\S|key:)/m.test(text) && !/^(?:topology|title|steps):/m.test(text))
     throw new ScenarioError(
       `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${shellWord(path)}`,
     );

@@ -1,4 +1,5 @@
 /** Finds errors in a scenario that is syntactically valid but would pass without testing anything. */
+import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layout.js';
 import { unknownNameMessage } from '../config/problem.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
@@ -19,6 +20,7 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
     ]),
   ];
   return [
+    ...findWrongCables(topology),
     ...findSplitAggregates(topology),
     ...findUnknownExpectedNames(scenario).map(({ path, text }) => ({ at: [...path], text })),
     ...injections.flatMap(({ at, fault }) => validateFault(scenario, fault).map((text) => ({ at, text }))),
@@ -28,6 +30,23 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
         : [],
     ),
   ];
+}
+
+function findWrongCables({ switches, trunks, cables = [], nodes, clients }: Scenario['topology']): ScenarioMistake[] {
+  const found: ScenarioMistake[] = [];
+  const trunkEnds = trunks.map((name) => splitTrunkNameIntoSwitches(name, switches));
+  for (const [i, ends] of trunkEnds.entries())
+    if (!ends.every((end) => switches.includes(end)))
+      found.push({ at: ['topology', 'trunks', i], text: 'expected two of the switches, joined by a dash' });
+  const plugs = Object.values(nodes).flatMap((nics) => Object.values(nics));
+  const others = [...trunkEnds.flat(), ...Object.values(clients).map((client) => client.switch)];
+  for (const [i, name] of cables.entries()) {
+    const at = ['topology', 'cables', i];
+    if (!switches.includes(name)) found.push({ at, text: unknownNameMessage('switch', name, switches) });
+    else if (plugs.filter((it) => it === name).length !== 2 || others.includes(name))
+      found.push({ at, text: 'a direct cable must connect two interfaces of nodes, and nothing else' });
+  }
+  return found;
 }
 
 function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMistake[] {
@@ -66,7 +85,11 @@ function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
   if ('switch' in fault) named.push(['switch', fault.switch, switches]);
   // A one-way fault names a trunk in its direction of travel, so accept both orders.
   if ('trunk' in fault && fault.trunk !== undefined)
-    named.push(['trunk', fault.trunk, [...trunks, ...trunks.map((one) => one.split('-').reverse().join('-'))]]);
+    named.push([
+      'trunk',
+      fault.trunk,
+      [...trunks, ...trunks.map((one) => splitTrunkNameIntoSwitches(one, switches).reverse().join('-'))],
+    ]);
   if ('client' in fault) named.push(['client', fault.client, Object.keys(clients)]);
   if ('host' in fault) named.push(['host', fault.host, [...Object.keys(clients), ...(router ? ['router'] : [])]]);
   if ('device' in fault) named.push(['fence device', fault.device, Object.keys(fences)]);

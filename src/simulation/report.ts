@@ -9,6 +9,7 @@ import { packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import { runConditions, type RunConditions } from './run-conditions.js';
 
 /** The name of the scenario that `baton what-if` simulates. */
 export const WHAT_IF_SCENARIO_NAME = 'what-if';
@@ -56,7 +57,7 @@ export function failuresBesidesSplitBrain({ failed = [] }: ScenarioReport): stri
   return failed.flatMap(({ code, subject, text }) => (code === 'invariant' && subject === 'S1' ? [] : text));
 }
 
-export interface ScenarioReport {
+export interface ScenarioReport extends RunConditions {
   scenario: string;
   title: string;
   lab: 'simulator' | 'kernel';
@@ -127,6 +128,7 @@ export function skippedReport(
     lab,
     verdict: 'skipped',
     reason,
+    ...runConditions(scenario, lab),
     failures: [],
     timeline: [],
     outages: [],

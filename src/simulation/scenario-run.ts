@@ -30,6 +30,7 @@ import {
 } from './report.js';
 import { parseFault, type Fault, type Scenario, type ScenarioStep } from '../../drivers/scenario/scenario.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import { runConditions } from './run-conditions.js';
 import { StartupPingLossTracker } from './startup-pings.js';
 import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
 
@@ -288,6 +289,7 @@ class ScenarioRun {
       failures: this.failures.map(({ text }) => text),
       ...(this.failures.length > 0 && { failed: this.failures }),
       ...(this.broken !== null && { broken: this.broken }),
+      ...runConditions(this.#scenario, this.#lab.name),
       timeline: this.#timeline.sort((a, b) => a.at - b.at),
       outages: this.#outages,
       holders: this.#holders,

@@ -60,8 +60,8 @@ describe('scenario files', () => {
     ],
     [
       'an invalid node name',
-      minimal.replace('alpha:', 'Web-1:'),
-      /^x\.yaml:3:40: topology\.nodes\.Web-1: expected a name of at most 12 lowercase letters and digits/,
+      minimal.replace('alpha:', 'web_1:'),
+      /^x\.yaml:3:40: topology\.nodes\.web_1: expected a name of at most 63 letters, digits and dashes/,
     ],
     [
       'a configuration file given as a scenario',

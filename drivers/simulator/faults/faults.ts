@@ -2,6 +2,7 @@
  * Injects each fault of the scenario language into the simulation. Each injection returns a function that heals
  * the fault, or null if the fault ends by itself.
  */
+import { splitTrunkNameIntoSwitches } from '../../scenario/scenario-layout.js';
 import {
   isReachabilityFault,
   SMALL_FRAME_MAX_BYTES,
@@ -289,7 +290,7 @@ function killRoutingDaemon({ router }: Network, name: string): HealFault {
 
 /** Finds a trunk by its switches in either order. `near` is the end at the switch that is named first. */
 function trunkBetween(network: Network, trunk: string): { cable: Cable; near: EndIndex } {
-  const [from, to] = trunk.split('-') as [string, string];
+  const [from, to] = splitTrunkNameIntoSwitches(trunk, [...network.bridges.keys()]);
   const straight = network.trunks.get(trunk);
   if (straight) return { cable: straight, near: 0 };
   return { cable: getOrThrow(network.trunks, `${to}-${from}`, 'trunk'), near: 1 };

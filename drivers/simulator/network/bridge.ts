@@ -22,6 +22,8 @@ const REPLAY_EVERY_MS: Ms = 0.02;
 export class Bridge {
   readonly name: string;
   readonly ports: Port[] = [];
+  /** Whether the bridge stands for a direct cable, whose two ends have a carrier only together. */
+  isDirectCable = false;
   /** Injected fault: the switch answers flooded ARP requests and neighbor solicitations itself. */
   suppression: ArpSuppression<Port> | null = null;
   readonly #sim: SimulationEnvironment;
@@ -147,11 +149,13 @@ export class Port implements CableEnd {
   }
 
   powered(): boolean {
-    return this.bridge.powered;
+    const { powered, isDirectCable, ports } = this.bridge;
+    return powered && (!isDirectCable || ports.every((port) => port === this || port.cable?.bringsSignalTo(port)));
   }
 
   carrierChanged(carrier: boolean): void {
     if (!carrier) this.bridge.flush(this);
+    if (this.bridge.isDirectCable) for (const port of this.bridge.ports) port.cable?.updateCarrier();
   }
 
   receive(frame: Frame, hops: number): void {

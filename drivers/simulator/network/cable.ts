@@ -161,6 +161,11 @@ export class Cable {
     return this.#carrier && !this.drops[towards];
   }
 
+  /** Returns whether the cable is intact and its other end has power. */
+  bringsSignalTo(end: CableEnd): boolean {
+    return !this.#cut && !this.#closed && this.ends.every((other) => other === end || other.powered());
+  }
+
   /** Recomputes the carrier state. Call it when an end gains or loses power. */
   updateCarrier(): void {
     const carrier = !this.#cut && !this.#closed && this.ends[0].powered() && this.ends[1].powered();

@@ -58,6 +58,7 @@ export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (n
   }
   for (const [n, name] of Object.keys(topology.nodes).entries())
     createNode(network, scenario, clusterOf(name), name, n);
+  for (const name of topology.cables ?? []) switchOf(network, name).isDirectCable = true;
   for (const [name, plan] of Object.entries(topology.fences)) network.fences.set(name, new FenceDevice(network, plan));
   for (const [n, name] of Object.keys(topology.clients).entries()) createClient(network, scenario, name, n);
   if (topology.arbiter !== undefined)

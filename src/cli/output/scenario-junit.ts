@@ -4,6 +4,7 @@
  */
 import { XMLBuilder } from 'fast-xml-parser';
 import type { ScenarioReport } from '../../simulation/report.js';
+import { conditionLists } from '../../simulation/run-conditions.js';
 
 interface TestCase {
   '@name': string;
@@ -41,13 +42,14 @@ export function scenarioRunsToJunit(reports: readonly ScenarioReport[]): string 
 function toTestSuite(report: ScenarioReport) {
   const { scenario, lab, title, tookMs, timeline } = report;
   const cases = toTestCases(report);
+  const conditions = conditionLists(report).map(({ name, lines }) => ({ '@name': name, '@value': lines.join('; ') }));
   return {
     '@name': `${scenario} on ${lab}`,
     '@tests': cases.length,
     '@failures': cases.filter((one) => one.failure).length,
     '@skipped': cases.filter((one) => one.skipped).length,
     '@time': seconds(tookMs),
-    properties: { property: [{ '@name': 'title', '@value': title }] },
+    properties: { property: [{ '@name': 'title', '@value': title }, ...conditions] },
     testcase: cases,
     'system-out': timeline.map(({ at, what, text }) => `${(at / 1000).toFixed(3)} s ${what} ${text}`).join('\n'),
   };

@@ -1,4 +1,5 @@
 /** Remembers the faults that destroy frames, and tells which NICs each of them affects. */
+import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
 import type { Ms } from '../../core/input.js';
@@ -46,9 +47,11 @@ export class CableHistory {
 
   /** Returns the switches that the NIC still reaches without the trunk or switch of the fault, or null for other faults. */
   sideOf(fault: Fault, at: NodeNic): Set<string> | null {
-    const failed = 'trunk' in fault ? fault.trunk?.split('-') : 'switch' in fault ? [fault.switch] : undefined;
+    const endsOf = (trunk: string): string[] => splitTrunkNameIntoSwitches(trunk, [...this.#network.bridges.keys()]);
+    const failed =
+      'trunk' in fault && fault.trunk ? endsOf(fault.trunk) : 'switch' in fault ? [fault.switch] : undefined;
     if (failed === undefined) return null;
-    const trunks = [...this.#network.trunks.keys()].map((name) => name.split('-'));
+    const trunks = [...this.#network.trunks.keys()].map(endsOf);
     const intact = trunks.filter((ends) => !failed.every((name) => ends.includes(name)));
     const side = new Set(this.switchesOf(at));
     for (const name of side) for (const ends of intact) if (ends.includes(name)) ends.forEach((end) => side.add(end));

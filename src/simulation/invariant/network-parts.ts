@@ -1,4 +1,5 @@
 /** Compares the place that baton names for a fault with the real wiring, which must be a tree of switches. */
+import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import type { FaultPlace, LinkFaultStatus } from '../../core/reporting/link-status.js';
 
@@ -7,7 +8,8 @@ type Topology = Scenario['topology'];
 /** A real part of the network, such as `node alpha`, `cable alpha/eth0`, `switch left` or `trunk left-right`. */
 export type NetworkPart = `${'node' | 'cable' | 'switch' | 'trunk'} ${string}`;
 
-const trunkPart = (switches: readonly string[]): NetworkPart => `trunk ${switches.toSorted().join('-')}`;
+/** Sorting the words gives a trunk the same name in both directions. */
+const trunkPart = (name: string): NetworkPart => `trunk ${name.split('-').toSorted().join('-')}`;
 
 /** Returns the one part that the fault disturbs, or null if there is no such part. */
 export function partOf(fault: Fault): NetworkPart | null {
@@ -19,10 +21,10 @@ export function partOf(fault: Fault): NetworkPart | null {
     case 'loss':
     case 'delay':
       if (fault.at) return `cable ${fault.at.node}/${fault.at.nic}`;
-      return 'trunk' in fault && fault.trunk !== undefined ? trunkPart(fault.trunk.split('-')) : null;
+      return 'trunk' in fault && fault.trunk !== undefined ? trunkPart(fault.trunk) : null;
     case 'trunk':
     case 'drop-trunk':
-      return trunkPart(fault.trunk.split('-'));
+      return trunkPart(fault.trunk);
     case 'switch-off':
     case 'switch-mute':
       return `switch ${fault.switch}`;
@@ -44,10 +46,10 @@ export function switchOf({ nodes, clients }: Topology, nic: string): string {
 /** Returns the switches and trunks from one switch to another, or null if they are not connected. */
 function partsBetween(topology: Topology, from: string, to: string, previous?: string): NetworkPart[] | null {
   if (from === to) return [`switch ${to}`];
-  for (const ends of topology.trunks.map((name) => name.split('-'))) {
+  for (const ends of topology.trunks.map((name) => splitTrunkNameIntoSwitches(name, topology.switches))) {
     const next = ends.find((end) => end !== from)!;
     const rest = ends.includes(from) && next !== previous ? partsBetween(topology, next, to, from) : null;
-    if (rest !== null) return [`switch ${from}`, trunkPart(ends), ...rest];
+    if (rest !== null) return [`switch ${from}`, trunkPart(ends.join('-')), ...rest];
   }
   return null;
 }

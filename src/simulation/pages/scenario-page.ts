@@ -4,6 +4,7 @@
  */
 import type { Ms } from '../../core/input.js';
 import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
+import { conditionLists } from '../run-conditions.js';
 import { renderChart } from '../../render/charts/chart.js';
 import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
 import { buildScenarioLanes, type ScenarioLanes } from './scenario-lanes.js';
@@ -40,6 +41,9 @@ export function renderScenarioReport(report: ScenarioReport): string {
             : renderSection('Clients', clientTable(report)),
           renderSection('Timeline', renderTimeline(report.timeline)),
         ];
+  const conditions = conditionLists(report).map(({ heading, lines }) =>
+    renderSection(heading, markup`<ul>${lines.map((line) => markup`<li>${line}</li>`)}</ul>`),
+  );
   const where =
     lab === 'kernel' ? 'on the kernel, with real daemons and real packets' : 'in the simulator, in virtual time';
   const lead =
@@ -51,7 +55,7 @@ export function renderScenarioReport(report: ScenarioReport): string {
     lead: verdict === 'skipped' ? `The scenario ${scenario} was skipped: ${reason ?? 'no reason given'}.` : lead,
     facts: factsOf(report),
     failures,
-    body,
+    body: [conditions, body],
   });
 }
 

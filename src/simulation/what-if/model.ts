@@ -245,7 +245,7 @@ function withArbiter(
 }
 
 /** Returns the file's `quorum` section with the arbiter replaced by a single etcd at the given host. */
-function quorumAt({ quorum }: Record<string, unknown>, host: string): unknown {
+export function quorumAt({ quorum }: Record<string, unknown>, host: string): unknown {
   const endpoint = `http://${host.includes(':') ? `[${host}]` : host}:2379`;
   return { ...(quorum as Record<string, unknown>), arbiter: { etcd: { endpoints: [endpoint] } } };
 }

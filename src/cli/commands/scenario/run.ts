@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { runScenario, type ScenarioRunOptions } from '../../../simulation/scenario-run.js';
 import { skippedReport, type ScenarioReport } from '../../../simulation/report.js';
 import type { ScenarioBackendName } from '../../../simulation/labs.js';
+import { conditionLists, runConditions } from '../../../simulation/run-conditions.js';
 import { listScenarios, loadScenario } from '../../../simulation/load.js';
 import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
@@ -20,7 +21,7 @@ import { colorizerFor, type Colorizer } from '../../../render/text/colors.js';
 export default class ScenarioRun extends BatonCommand {
   static override summary = 'Run failure scenarios in the simulator or in network namespaces, and check the results';
   static override description =
-    'A scenario is a YAML file that describes a test cluster, a sequence of faults and the expected results. With --on kernel, the scenario runs real daemons in temporary network namespaces. This needs root, and does not affect the network of the host.';
+    'A scenario is a YAML file that describes a test cluster, a sequence of faults and the expected results. With --on kernel, the scenario runs real daemons in temporary network namespaces. This needs root, and does not affect the network of the host. If a scenario names a configuration file, nothing from that file is run. Commands that a scenario spells out do run as root on the kernel. They do not reach the processes, systemd, mounts or watchdog of the host, but they can write its files and disks.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> cable-pulled',
     '<%= config.bin %> <%= command.id %> --all --on simulator',
@@ -110,6 +111,8 @@ export default class ScenarioRun extends BatonCommand {
     const lab = await openLab(on, scenario);
     if (typeof lab === 'string') return skippedReport(scenario, on, lab);
     if (!quiet) this.log(paint.bold(`${scenario.name}: ${scenario.title} (${on})`));
+    for (const { heading, lines } of conditionLists(runConditions(scenario, on)))
+      this.log([`${heading}:`, ...lines.map((line) => `  ${line}`)].join('\n'));
     return runScenario(scenario, lab, {
       ...(quiet ? {} : { onLine: (line) => this.log(timelineLineText(line, paint)) }),
       ...options,

@@ -1,0 +1,75 @@
+/** Completes a scenario whose `cluster` is the path of a configuration file, with the model that `baton what-if` uses. */
+import * as z from 'zod';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
+import type { Cluster } from '../config/cluster.js';
+import { ownAddresses } from '../config/draft.js';
+import { packagesWithPrograms } from '../core/placement/programs.js';
+import { buildSimulationModel, quorumAt, type SimulationModel } from './what-if/model.js';
+import { failingCheckFault } from './what-if/reproduce-state.js';
+import { whatIfInputFromConfig, type WhatIfClusterInput } from './what-if/situation.js';
+
+type Topology = Scenario['topology'];
+
+export const namedClusterScenarioSchema = scenarioSchema.extend({
+  cluster: z.string(),
+  topology: scenarioSchema.shape.topology.optional(),
+});
+
+export type NamedClusterScenario = z.infer<typeof namedClusterScenarioSchema>;
+
+/** `text` is the content of the configuration file at `path`. Throws a `ClusterFileError` if it is invalid. */
+export function withNamedCluster(written: NamedClusterScenario, text: string, path: string): Omit<Scenario, 'name'> {
+  const input = whatIfInputFromConfig(text, path);
+  const derived = buildSimulationModel(input);
+  const model = written.topology ? withOwnTopology(derived, input, written.topology, path) : derived;
+  const replicas = input.standing.failingChecks.map(failingCheckFault);
+  return {
+    ...written,
+    topology: written.topology ? model.topology : withoutProbesOfNodes(model.topology, input.cluster),
+    cluster: withExplicitExclusive(model.cluster, input.cluster),
+    before: [...new Set([...written.before, ...replicas])],
+    clusterFile: { path, assumed: [...model.assumed, ...(written.topology ? [] : describeHosts(model.topology))] },
+  };
+}
+
+/** The scenario's topology replaces the wiring. The fence devices and the provider still come from the file. */
+function withOwnTopology(
+  model: SimulationModel,
+  input: WhatIfClusterInput,
+  own: Topology,
+  path: string,
+): SimulationModel {
+  const { fences, provider, arbiter } = model.topology;
+  const topology = { ...(provider && { provider }), ...own, fences: { ...fences, ...own.fences } };
+  const assumed = model.assumed.filter((line) => !input.wiring.assumed.includes(line));
+  if (arbiter === undefined) return { ...model, topology, assumed };
+  const address = own.clients[own.arbiter ?? '']?.addresses[0]?.split('/')[0];
+  if (address === undefined)
+    throw new ScenarioError(`${path} has an arbiter, so topology.arbiter must name the client that stands in for it`);
+  return { ...model, topology, assumed, cluster: { ...model.cluster, quorum: quorumAt(input.file, address) } };
+}
+
+/** Clients use the virtual IPs. The address of a node that is off would only add an outage that nobody suffers. */
+function withoutProbesOfNodes(topology: Topology, cluster: Cluster): Topology {
+  if (cluster.packages.length === 0) return topology;
+  const stationary = cluster.nodes.flatMap(({ name }) => ownAddresses(cluster, name));
+  const clients = structuredClone(topology.clients);
+  for (const client of Object.values(clients)) client.probes = client.probes.filter((it) => !stationary.includes(it));
+  return { ...topology, clients };
+}
+
+/** Storage makes a package exclusive by default. That must still hold when a stand-in has replaced the storage. */
+function withExplicitExclusive(file: Scenario['cluster'], cluster: Cluster): Scenario['cluster'] {
+  const packages = { ...(file['packages'] as Record<string, object> | undefined) };
+  for (const { name, exclusive = false } of packagesWithPrograms(cluster))
+    packages[name] = { ...packages[name], exclusive };
+  return { ...file, packages };
+}
+
+function describeHosts({ clients }: Topology): string[] {
+  return Object.entries(clients).map(
+    ([name, host]) =>
+      `the host ${name} (${host.addresses.join(', ')}) is assumed to be connected to switch ${host.switch}`,
+  );
+}

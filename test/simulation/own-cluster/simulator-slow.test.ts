@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
+import { DIRECT_CABLE, PAIR, powerLossIn, SAMPLES, scenarioFor } from './fixture.js';
+
+const failuresOf = async (scenario: Scenario) => (await runScenario(scenario, new SimulatorLab())).failures;
+
+test.each(SAMPLES)('%s runs with a power loss', async (sample) => {
+  expect(await failuresOf(powerLossIn(sample))).toEqual([]);
+});
+
+test('a direct cable loses its carrier with its other end, and a switch port does not', async () => {
+  expect(await failuresOf(scenarioFor(PAIR, DIRECT_CABLE))).toEqual([]);
+  expect(await failuresOf(scenarioFor(PAIR, DIRECT_CABLE.replace('[sync]', '[]')))).toEqual([
+    expect.stringContaining('expected down carrier'),
+  ]);
+});
+
+test('the names of switches may contain dashes', async () => {
+  const switches = 'switches: { rack-1: [lb-01.eno1.20], rack-2: [lb-02.eno1.20] }';
+  const steps = 'steps: [{ at: 5s, fault: trunk rack-1-core, expect: { holder: { vip: lb-02 } } }]\nuntil: 8s';
+  expect(await failuresOf(scenarioFor(PAIR + switches, steps))).toEqual([]);
+});
