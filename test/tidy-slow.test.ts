@@ -368,20 +368,13 @@ describe('the test kit', () => {
 });
 
 describe('required listings', () => {
-  const listed = [...textOf('scenarios/README.md').matchAll(/\(([a-z-]+\/[a-z0-9-]+)\.yaml\)/g)].map(
-    (match) => match[1]!,
-  );
   const present = readdirSync(join(root, 'scenarios'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.yaml'))
     .map((file) => file.replace(/\.yaml$/, ''));
 
-  test('scenarios/README.md lists every scenario exactly once, and nothing else', () => {
-    expect(present.length).toBeGreaterThan(0);
-    expect(listed.sort()).toEqual(present.sort());
-  });
-
   test('no two scenarios have the same name', () => {
     const names = present.map((path) => basename(path));
+    expect(names).not.toEqual([]);
     expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
   });
 

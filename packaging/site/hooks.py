@@ -17,7 +17,7 @@ SECTIONS = {
     'docs/reference': 'Reference',
     'docs/reference/internals': 'Internals',
 }
-PROJECT_PAGES = ['CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'src/README.md', 'test/README.md', 'scenarios/README.md']
+PROJECT_PAGES = ['CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'src/README.md', 'test/README.md']
 
 LIST_ITEM = re.compile(r'(?:[-*]|\d+\.) +')
 

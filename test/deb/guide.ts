@@ -1,5 +1,5 @@
 /**
- * Follows every page of the guide word for word, in the order of the manual's index, while a client sends requests to the
+ * Follows the pages of the guide word for word, in the order of the manual's index, while a client sends requests to the
  * virtual IP. With BATON_DEB_BY_HAND=SCRIPT, it only prepares the machines, and writes a script that types into them.
  */
 import assert from 'node:assert/strict';
@@ -27,7 +27,11 @@ const CLIENT = [
 const RECEIVERS = fileURLToPath(new URL('test/companion/notify/listeners.js', packageRoot()));
 
 const readPage = (path: string): string => readFileSync(new URL(`docs/${path}`, packageRoot()), 'utf8');
-const PAGES = [...new Set(readPage('README.md').match(/(?<=\()guide\/[\w-]+\.md/g))];
+/** This page uses no server, so test/docs/scenario-guide-slow.test.ts follows it. */
+const SCENARIO_PAGE = 'guide/scenarios.md';
+const PAGES = [...new Set(readPage('README.md').match(/(?<=\()guide\/[\w-]+\.md/g))].filter(
+  (page) => page !== SCENARIO_PAGE,
+);
 
 let guide: GuideSite;
 const helpers: ChildProcess[] = [];

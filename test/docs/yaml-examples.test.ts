@@ -51,6 +51,8 @@ function merge(base: unknown, fragment: unknown): unknown {
 function validate({ info, text }: Pick<CodeBlock, 'info' | 'text'>): void {
   const value: unknown = parse(text);
   if (info === 'yaml other') return;
+  // A scenario that names a configuration file needs that file, so scenario-guide-slow.test.ts runs it instead.
+  if (info === 'yaml scenario' && isMapping(value) && typeof value['cluster'] === 'string') return;
   if (info === 'yaml scenario') return void scenarioSchema.parse(value);
   if (info !== 'yaml') throw new Error(`"${info}" is not one of: yaml, yaml scenario, yaml other`);
   const isWhole = isMapping(value) && ['cluster', 'nets', 'nodes'].every((key) => key in value);

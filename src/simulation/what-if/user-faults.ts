@@ -69,7 +69,7 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
     const known = Object.entries(listFailableComponents(situation)).map(
       ([kind, names]) => `  ${kind}: ${names.join(', ')}`,
     );
-    const hint = `Examples of faults: ${EXAMPLES}. scenarios/README.md lists all faults.\nThese components of the cluster can fail:`;
+    const hint = `Examples of faults: ${EXAMPLES}. docs/reference/scenarios.md lists all faults.\nThese components of the cluster can fail:`;
     throw new FaultError([`"${text}": ${why}`, hint, ...known].join('\n'));
   };
   let fault: Fault;

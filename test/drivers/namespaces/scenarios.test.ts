@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planCabling } from '../../../drivers/namespaces/wiring.js';
 import { parseRoute } from '../../../drivers/route-text.js';
-import { listScenarios, loadScenario, scenarioDirectory, scenarioPath } from '../../../src/simulation/load.js';
+import { listScenarios, loadScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 
 const names = listScenarios();
@@ -23,17 +23,6 @@ function nicsNamed(scenario: (typeof scenarios)[number]): string[] {
 }
 
 describe('the scenarios that ship with baton', () => {
-  it('the scenario README lists exactly the scenarios that ship with baton', () => {
-    const readme = readFileSync(`${scenarioDirectory()}README.md`, 'utf8');
-    const listed = [...readme.matchAll(/\[([a-z0-9-]+)\]\([a-z-]+\/\1\.yaml\)/g)].map((match) => match[1]).sort();
-    expect(listed).toEqual(names);
-  });
-
-  it('the title of every scenario appears in the README', () => {
-    const readme = readFileSync(`${scenarioDirectory()}README.md`, 'utf8');
-    for (const { name, title } of scenarios) expect(readme, name).toContain(title);
-  });
-
   it('every scenario file starts with a diagram of its topology', () => {
     for (const name of names) expect(readFileSync(scenarioPath(name), 'utf8'), name).toMatch(/^#[^]*[─│][^]*\ntitle: /);
   });
