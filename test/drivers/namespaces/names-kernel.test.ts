@@ -30,6 +30,7 @@ describe('namespace names of a lab', () => {
   it('a lab namespace counts as a leftover if its process has exited or its PID was reused', async () => {
     const pid = await endedProcess();
     expect(isLeftoverLabName(`bt${pid}-1a2b-0-alpha`)).toBe(true);
+    expect(isLeftoverLabName(`bt${pid}-1a2b-0-lb-01`)).toBe(true);
     expect(isLeftoverLabName(`bt${pid}-1a2b-0`)).toBe(true);
     expect(isLeftoverLabName(`bt${process.pid}-0-0-alpha`)).toBe(true);
   });
@@ -43,7 +44,7 @@ describe('namespace names of a lab', () => {
     'bt4711',
     'bt4711-x',
     'cni-1a2b',
-    'bt99999999-1-0-alpha-beta',
+    'bt99999999-1-0-alpha.beta',
   ])('a namespace that no lab created is never treated as a leftover: %s', (name) =>
     expect(isLeftoverLabName(name)).toBe(false),
   );
