@@ -1,4 +1,9 @@
-// @module-tag release
+/**
+ * Runs the sample configurations, and the files of `init` and `join`, in scenarios on the kernel.
+ *
+ * In CI, test/simulation/own-cluster/host-kernel.test.ts covers this feature.
+ * @module-tag release
+ */
 import { expect, onTestFinished, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../../drivers/namespaces/prerequisites.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
