@@ -4,7 +4,7 @@
  *
  * All nodes share one PID namespace, so that a fence command on one node can end the processes of another.
  */
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
 /** The first process of the namespace reaps orphans while it waits for the end of its input. Its exit kills all others. */
@@ -27,7 +27,7 @@ done
 exec "$@"`;
 
 export class LabIsolation {
-  readonly #init: ChildProcessWithoutNullStreams;
+  readonly #init: ChildProcess;
   readonly #ended: Promise<unknown>;
 
   private constructor() {
@@ -37,7 +37,7 @@ export class LabIsolation {
 
   static async start(): Promise<LabIsolation> {
     const isolation = new LabIsolation();
-    const ready = once(isolation.#init.stdout, 'data').then(() => true);
+    const ready = once(isolation.#init.stdout!, 'data').then(() => true);
     if (!(await Promise.race([ready, isolation.#ended.then(() => false)])))
       throw new Error('the lab cannot create a PID namespace');
     return isolation;
@@ -55,7 +55,7 @@ export class LabIsolation {
   }
 
   async stop(): Promise<void> {
-    this.#init.stdin.destroy();
+    this.#init.stdin!.destroy();
     await this.#ended;
   }
 }
