@@ -176,7 +176,7 @@ function replaceInMapping(parent: Mapping, pattern: string, at: readonly string[
   return result;
 }
 
-/** Returns the scenario as the kernel lab runs it. A scenario that spells out its own configuration stays as it is. */
+/** Returns the scenario as the kernel lab runs it. A scenario with an inline configuration stays as it is. */
 export function withStandIns(given: Scenario): Replacements & { scenario: Scenario } {
   const found: Replacements = { replaced: new Map(), unsupported: new Set() };
   if (given.clusterFile === undefined) return { ...found, scenario: given };

@@ -22,14 +22,16 @@ export type NamedClusterScenario = z.infer<typeof namedClusterScenarioSchema>;
 export function withNamedCluster(written: NamedClusterScenario, text: string, path: string): Omit<Scenario, 'name'> {
   const input = whatIfInputFromConfig(text, path);
   const derived = buildSimulationModel(input);
-  const model = written.topology ? withOwnTopology(derived, input, written.topology, path) : derived;
+  const model = written.topology
+    ? withOwnTopology(derived, input, written.topology, path)
+    : withDerivedTopology(derived, input.cluster);
   const replicas = input.standing.failingChecks.map(failingCheckFault);
   return {
     ...written,
-    topology: written.topology ? model.topology : withoutProbesOfNodes(model.topology, input.cluster),
+    topology: model.topology,
     cluster: withExplicitExclusive(model.cluster, input.cluster),
     before: [...new Set([...written.before, ...replicas])],
-    clusterFile: { path, assumed: [...model.assumed, ...(written.topology ? [] : describeHosts(model.topology))] },
+    clusterFile: { path, assumed: model.assumed },
   };
 }
 
@@ -46,8 +48,15 @@ function withOwnTopology(
   if (arbiter === undefined) return { ...model, topology, assumed };
   const address = own.clients[own.arbiter ?? '']?.addresses[0]?.split('/')[0];
   if (address === undefined)
-    throw new ScenarioError(`${path} has an arbiter, so topology.arbiter must name the client that stands in for it`);
+    throw new ScenarioError(
+      `${path} has an arbiter, so topology.arbiter must name the client that acts as the arbiter`,
+    );
   return { ...model, topology, assumed, cluster: { ...model.cluster, quorum: quorumAt(input.file, address) } };
+}
+
+function withDerivedTopology(model: SimulationModel, cluster: Cluster): SimulationModel {
+  const topology = withoutProbesOfNodes(model.topology, cluster);
+  return { ...model, topology, assumed: [...model.assumed, ...describeHosts(topology)] };
 }
 
 /** Clients use the virtual IPs. The address of a node that is off would only add an outage that nobody suffers. */
