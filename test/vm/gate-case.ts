@@ -26,6 +26,7 @@ export const GATE_SELECTIONS = {
     titles: ['', 'in a VRF', 'address of a VRF', 'behind IPVS'],
   },
   packets: { file: 'test/drivers/linux/gate-packets-kernel.test', titles: [''] },
+  clients: { file: 'test/drivers/linux/client-watcher-kernel.test', titles: [''] },
   reload: { file: 'test/drivers/linux/gate-relay-kernel.test', titles: ['survives firewall reloads'] },
 } satisfies Record<string, Selection>;
 

@@ -155,7 +155,9 @@ export class ClientWatcher {
     if (!this.#isModuleLoaded) await reader.loadModule();
     this.#isModuleLoaded = true;
     if (!rules.isInstalled()) reader.reset();
-    await rules.write({ watched: [...this.#ports.keys()], ignored: this.#ignored });
+    const keys = [...this.#ports.keys()];
+    await rules.write({ watched: keys, ignored: this.#ignored });
+    reader.follow(rules.families(), keys);
     this.#isWritten = true;
     const now = monotonicMs();
     for (const watched of this.#ports.values()) watched.countedSince ??= now;

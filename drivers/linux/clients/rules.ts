@@ -5,14 +5,16 @@
  * They drop nothing. The names of their sets and chains begin with `clients_`.
  *
  *   watched, ignored          the ports to count and the cluster's own addresses, which batond writes
- *   attempts, replies         a counter for each watched port: SYN and SYN-ACK segments, or datagrams
+ *   received, sent            the watched UDP ports, which batond writes too. A lookup counts the datagram on its own
+ *                             processor, so a busy port writes to no shared memory.
+ *   attempts, replies         a counter for each watched TCP port: SYN and SYN-ACK segments
  *   sampled, answered         the same for the SYN-ACK segments that were put into `offered`, and those acknowledged
  *   offered, completed        the next sequence number of each sampled client, and those that have arrived
  *   flows, acks               connections and their acknowledgment numbers. A second number is progress.
- *   active                    ports with progress or UDP replies, whose segments need no further inspection, and
- *                             unwatched ports that are in use
+ *   active                    ports with progress, whose segments need no further inspection, and unwatched ports
+ *                             that are in use
  *   probed                    the watched ports that another node of the cluster has tried
- *   recent                    the IP versions that have anything to read
+ *   recent                    the IP versions for which packets have added anything to read
  *
  * Every element that a packet adds has a timeout, and either belongs to a watched port or is subject to a rate limit.
  * No traffic can therefore fill a set.
@@ -21,18 +23,16 @@ import type { Ms } from '../../../src/core/input.js';
 import {
   dynamic,
   equal,
-  IP_FAMILIES,
   isIn,
   isNotIn,
   meta,
-  ofTcp,
-  ofUdp,
-  opensConnection,
+  nicKey,
+  hasTcpFlag,
+  lacksTcpFlags,
+  PROTOCOL,
   payload,
   plain,
   setOfAddresses,
-  TCP_FLAG,
-  tcpFlags,
   TYPE,
   typeOfKey,
   type IpFamily,
@@ -49,6 +49,12 @@ export const belongsToClientRules = ({ name }: { name: string }): boolean => nam
 
 export const COUNTERS = ['attempts', 'replies', 'sampled', 'answered'] as const;
 export type Counter = (typeof COUNTERS)[number];
+/** The sets that count datagrams, and what their counts mean. */
+export const DATAGRAM_COUNTERS = [
+  { set: 'received', counter: 'attempts' },
+  { set: 'sent', counter: 'replies' },
+] as const;
+type WrittenSet = 'watched' | 'received' | 'sent';
 
 /**
  * How long an element outlasts its last update. A flow must expire before its acknowledgment number and no later than
@@ -73,14 +79,17 @@ type DynamicSet = keyof typeof TIMEOUT_MS;
 const PER_SECOND = { offered: 200, flows: 1000, unwatched: 50 };
 /** No set comes near this size. With a smaller one, the kernel would allocate all hash buckets and scan them every second. */
 const ELEMENTS_MAX = 65_536;
+/**
+ * The size of the sets that batond writes, which exceeds the limits in `client-watcher.ts`.
+ * With a size, the kernel chooses a fixed hash table, whose lookups are faster.
+ */
+const WRITTEN_MAX = 6000;
 
 /** Each field of a concatenated key fills whole registers of this size. */
 export const REGISTER_BYTES = 4;
 const FIRST_REGISTER = 8;
 const NUMBER_REGISTER = 12;
 const TCP_NUMBER_OFFSET = { sequence: 4, acknowledgment: 8 };
-/** The SYN, RST and ACK flags, and their value in a segment of an established connection. */
-const ESTABLISHED = { mask: '16', flags: '10' };
 
 const sourcePort = payload(NFT_PAYLOAD_BASE.transport, 0, 2);
 const destinationPort = payload(NFT_PAYLOAD_BASE.transport, 2, 2);
@@ -92,12 +101,12 @@ interface Key {
   from: number;
 }
 
-function keyOf(fields: readonly (NftPayloadField | 'protocol')[], from = FIRST_REGISTER): Key {
+function keyOf(fields: readonly (NftPayloadField | IpFamily['protocol'])[], from = FIRST_REGISTER): Key {
   const load: Rule = [];
   let into = from;
   for (const field of fields) {
-    load.push(field === 'protocol' ? { do: 'meta', key: NFT_META_KEY.l4proto, into } : { ...field, into });
-    into += field === 'protocol' ? 1 : Math.ceil(field.length / REGISTER_BYTES);
+    load.push({ ...field, into });
+    into += field.do === 'meta' ? 1 : Math.ceil(field.length / REGISTER_BYTES);
   }
   return { load, from };
 }
@@ -119,31 +128,42 @@ function numberedKeyOf(number: keyof typeof TCP_NUMBER_OFFSET, fields: readonly 
 
 export const limitTo = (perSecond: number): Rule => [{ do: 'limit', perSecond }];
 
-function chainsOfFamily(ip: IpFamily): NftChain[] {
+/** What the rules depend on, apart from the elements of their sets. */
+export interface ClientRuleLayout {
+  /** The families that have a virtual IP. */
+  families: readonly IpFamily[];
+  /** The interface of the virtual IPs if there is only one, because a comparison costs less than a lookup. */
+  onlyNic: string | undefined;
+}
+
+function chainsOfFamily(ip: IpFamily, onlyNic: string | undefined): NftChain[] {
   const nameOf = (set: string): string => clientsName(set, ip);
   const lookUp = (set: string, { load, from }: Key, not: boolean): Rule => [
     ...load,
     { do: 'lookup', set: nameOf(set), not, from },
   ];
-  const has = (set: DynamicSet | 'watched', key: Key): Rule => lookUp(set, key, false);
-  const lacks = (set: DynamicSet | 'watched', key: Key): Rule => lookUp(set, key, true);
+  const has = (set: DynamicSet | WrittenSet, key: Key): Rule => lookUp(set, key, false);
+  const lacks = (set: DynamicSet | WrittenSet, key: Key): Rule => lookUp(set, key, true);
   const add = (set: DynamicSet, { load, from }: Key): Rule => [
     ...load,
     { do: 'remember', set: nameOf(set), forMs: TIMEOUT_MS[set], from, counts: COUNTERS.some((it) => it === set) },
   ];
   const goTo = (chain: string): Rule => [{ do: 'goto', chain: nameOf(chain) }];
-  const skipUnlessOutside = (nic: number, client: NftPayloadField, ifInside: Rule = []): Rule[] => [
-    [meta(nic), isNotIn('nic'), ...back],
-    [...ip.inInet, client, isIn(nameOf('ignored')), ...ifInside, ...back],
-  ];
+  const ofTcp: Rule = [ip.protocol, equal(PROTOCOL.tcp)];
+  const ofUdp: Rule = [ip.protocol, equal(PROTOCOL.udp)];
+  const isNetworkNic = onlyNic === undefined ? isIn('nic') : equal(nicKey(onlyNic).toString('hex'));
+  const fromNetwork: Rule = [meta(NFT_META_KEY.inNic), isNetworkNic];
+  const fromNode: Rule = [ip.source, isIn(nameOf('ignored')), ...fromNetwork];
+  const fromClient: Rule = [...fromNetwork, ip.source, isNotIn(nameOf('ignored'))];
+  const toClient: Rule = [meta(NFT_META_KEY.outNic), isNetworkNic, ip.destination, isNotIn(nameOf('ignored'))];
   const markRecent: Rule = [
     meta(NFT_META_KEY.nfproto),
     { do: 'remember', set: clientsName('recent'), forMs: TIMEOUT_MS.recent },
   ];
   const markActive = (port: Key): Rule => [...add('active', port), ...markRecent];
 
-  const asked = keyOf([ip.destination, 'protocol', destinationPort]);
-  const replying = keyOf([ip.source, 'protocol', sourcePort]);
+  const asked = keyOf([ip.destination, ip.protocol, destinationPort]);
+  const replying = keyOf([ip.source, ip.protocol, sourcePort]);
   const flowFields = [ip.source, ip.destination, sourcePort, destinationPort];
   const flow = keyOf(flowFields);
   const ack = numberedKeyOf('acknowledgment', flowFields);
@@ -153,50 +173,61 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
   // nft(8) can name the fields of a header only in a rule that matches its protocol.
   const ofFamily = (...rules: Rule[]): Rule[] => rules.map((rule) => [...ip.inInet, ...rule]);
 
+  const recordProbe = [...fromNode, ...has('watched', asked), ...add('probed', asked)];
+
   return Object.entries<Rule[]>({
     in: [
-      [...ofTcp, ...tcpFlags(ESTABLISHED.mask), equal(ESTABLISHED.flags), ...goTo('segment')],
-      [...ofTcp, ...opensConnection, ...goTo('attempt')],
-      [...ofUdp, ...goTo('attempt')],
+      [...ofUdp, ...ip.inInet, ...fromClient, ...has('received', keyOf([ip.destination, destinationPort])), ...back],
+      [...lacksTcpFlags('synAndReset'), ...ofTcp, ...goTo('segment')],
+      [...hasTcpFlag('syn'), ...lacksTcpFlags('ack'), ...ofTcp, ...goTo('attempt')],
+      [...ofUdp, ...ip.inInet, ...recordProbe],
     ],
     out: [
-      [...ofTcp, ...tcpFlags(TCP_FLAG.synAndAck), equal(TCP_FLAG.synAndAck), ...goTo('reply')],
-      [...ofUdp, ...goTo('reply')],
+      [...ofUdp, ...ip.inInet, ...toClient, ...has('sent', keyOf([ip.source, sourcePort])), ...back],
+      [
+        ...hasTcpFlag('syn'),
+        ...hasTcpFlag('ack'),
+        ...ofTcp,
+        ...ip.inInet,
+        ...has('watched', replying),
+        ...toClient,
+        ...goTo('reply'),
+      ],
+      [...ofUdp, ...goTo('unwatched_reply')],
     ],
     segment: [
-      [...has('offered', completion), ...lacks('completed', completion), ...goTo('handshake')],
-      ...ofFamily([...has('active', asked), ...back]),
-      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source),
-      ...ofFamily(
-        [...lacks('watched', asked), ...limitTo(PER_SECOND.unwatched), ...markActive(asked)],
-        [...lacks('watched', asked), ...back],
-        [...has('flows', flow), ...lacks('acks', ack), ...markActive(asked)],
-        [...lacks('flows', flow), ...limitTo(PER_SECOND.flows), ...add('acks', ack), ...add('flows', flow)],
-      ),
+      [...has('offered', completion), ...lacks('completed', completion), ...hasTcpFlag('ack'), ...goTo('handshake')],
+      ...ofFamily([...lacks('active', asked), ...hasTcpFlag('ack'), ...fromClient, ...goTo('progress')]),
     ],
+    progress: ofFamily(
+      [...lacks('watched', asked), ...limitTo(PER_SECOND.unwatched), ...markActive(asked)],
+      [...lacks('watched', asked), ...back],
+      [...has('flows', flow), ...lacks('acks', ack), ...markActive(asked)],
+      [...lacks('flows', flow), ...limitTo(PER_SECOND.flows), ...add('acks', ack), ...add('flows', flow)],
+    ),
     handshake: ofFamily([
       ...has('watched', asked),
       ...add('completed', completion),
       ...add('answered', asked),
       ...markActive(asked),
     ]),
-    attempt: [
-      ...ofFamily([...lacks('watched', asked), ...back]),
-      ...skipUnlessOutside(NFT_META_KEY.inNic, ip.source, add('probed', asked)),
-      ...ofFamily([...add('attempts', asked), ...markRecent]),
-    ],
-    reply: [
-      ...skipUnlessOutside(NFT_META_KEY.outNic, ip.destination),
-      ...ofFamily(
-        [...has('watched', replying), ...goTo('watched_reply')],
-        [...ofUdp, ...lacks('active', replying), ...limitTo(PER_SECOND.unwatched), ...markActive(replying)],
-      ),
-    ],
-    watched_reply: ofFamily(
-      [...add('replies', replying), ...markRecent],
-      [...ofUdp, ...add('active', replying)],
-      [...ofTcp, ...limitTo(PER_SECOND.offered), ...add('offered', offer), ...add('sampled', replying)],
+    attempt: ofFamily(
+      [...has('watched', asked), ...fromClient, ...add('attempts', asked), ...markRecent, ...back],
+      recordProbe,
     ),
+    reply: ofFamily([
+      ...add('replies', replying),
+      ...markRecent,
+      ...limitTo(PER_SECOND.offered),
+      ...add('offered', offer),
+      ...add('sampled', replying),
+    ]),
+    unwatched_reply: ofFamily([
+      ...lacks('active', replying),
+      ...toClient,
+      ...limitTo(PER_SECOND.unwatched),
+      ...markActive(replying),
+    ]),
   }).map(([name, rules]) => ({ name: nameOf(name), rules }));
 }
 
@@ -214,25 +245,26 @@ function setsOfFamily(ip: IpFamily): NftSet[] {
     setOf('flows', flow),
     setOf('acks', [TYPE.mark, ...flow]),
   ];
-  return [
+  const written = [
     setOf('watched', port),
+    ...DATAGRAM_COUNTERS.map(({ set }) => ({ ...setOf(set, [address, TYPE.port]), counts: true })),
     setOfAddresses(clientsName('ignored', ip), ip),
+  ];
+  return [
+    ...written.map((set) => ({ ...set, size: WRITTEN_MAX })),
     ...filledByRules.map((set) => dynamic(set, ELEMENTS_MAX)),
   ];
 }
 
-export function clientRules(): { sets: NftSet[]; chains: NftChain[] } {
+export function clientRules({ families, onlyNic }: ClientRuleLayout): { sets: NftSet[]; chains: NftChain[] } {
   const recent = dynamic(plain(clientsName('recent'), TYPE.family, 1), ELEMENTS_MAX);
-  return { sets: [recent, ...IP_FAMILIES.flatMap(setsOfFamily)], chains: IP_FAMILIES.flatMap(chainsOfFamily) };
+  return {
+    sets: [recent, ...families.flatMap(setsOfFamily)],
+    chains: families.flatMap((ip) => chainsOfFamily(ip, onlyNic)),
+  };
 }
 
-/** Returns the rules of a chain of the gate while clients are counted, or null if the chain stays as it is. */
-export function rulesWhileCounting({ name, rules }: NftChain): Rule[] | null {
-  for (const ip of IP_FAMILIES) {
-    const goTo = (chain: string): Rule => [{ do: 'goto', chain: clientsName(chain, ip) }];
-    // The first rule of this chain returns for an open address.
-    if (name === `in${ip.version}`) return [[...rules[0]!.slice(0, -1), ...goTo('in')], ...rules.slice(1)];
-    if (name === `post${ip.version}`) return [...rules, goTo('out')];
-  }
-  return null;
-}
+/** Returns the verdict with which the gate passes on a packet that it has admitted. */
+export const goToCounters = (direction: 'in' | 'out', ip: IpFamily): Rule => [
+  { do: 'goto', chain: clientsName(direction, ip) },
+];

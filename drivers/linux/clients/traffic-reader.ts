@@ -10,8 +10,8 @@ import { encodeNftBatch } from '../netlink/batch.js';
 import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
-import type { PortKey } from './port-key.js';
-import { clientsName, COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';
+import { fromDatagramKey, isOfFamily, isUdpPort, type PortKey } from './port-key.js';
+import { clientsName, COUNTERS, DATAGRAM_COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';
 
 const NFPROTO_IPV4 = 2;
 const TRIAL_TABLE: NftTable = { family: 'inet', name: 'baton_trial' };
@@ -45,6 +45,11 @@ export class TrafficReader {
   readonly #session = new NftablesSession('baton-clients');
   /** The last reading of each counter, by its name and key. */
   readonly #counters = new Map<string, Element>();
+  /** The last reading of the counters of each watched UDP port, which never expire. */
+  #datagrams = new Map<PortKey, Record<'attempts' | 'replies', number>>();
+  #families: readonly IpFamily[] = [];
+  #udpFamilies: readonly IpFamily[] = [];
+  #lastDatagramAt: Ms = -Infinity;
   #quietUntil: Ms = 0;
 
   /** Makes the kernel load the module nft_limit, for which the gate's thread must not wait. Rejects if that fails. */
@@ -57,15 +62,27 @@ export class TrafficReader {
   /** Forgets the previous readings, because the sets are new. */
   reset(): void {
     this.#counters.clear();
+    this.#datagrams.clear();
   }
 
-  /** Makes at most one request while there is no traffic. Throws `NetlinkError`. */
+  /** Records what has been written to the kernel. The counters of a new UDP port start at zero. */
+  follow(families: readonly IpFamily[], watched: readonly PortKey[]): void {
+    const udpPorts = watched.filter(isUdpPort);
+    this.#families = families;
+    this.#udpFamilies = families.filter((ip) => udpPorts.some((key) => isOfFamily(key, ip)));
+    this.#datagrams = new Map(udpPorts.map((key) => [key, this.#datagrams.get(key) ?? { attempts: 0, replies: 0 }]));
+  }
+
+  /** Without traffic, it makes at most one request, and two more for each family with UDP ports. Throws `NetlinkError`. */
   async read(): Promise<Map<PortKey, PortTraffic>> {
     const startedAt = monotonicMs();
     const traffic = new Map<PortKey, PortTraffic>();
     if (startedAt < this.#quietUntil) return traffic;
     const families = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName('recent'));
-    if (families.length === 0) this.#quietUntil = startedAt + QUIET_MS;
+    for (const ip of this.#udpFamilies) await this.#readDatagrams(ip, traffic);
+    if (traffic.size > 0) this.#lastDatagramAt = startedAt;
+    const isQuiet = families.length === 0 && startedAt - this.#lastDatagramAt > TIMEOUT_MS.recent;
+    if (isQuiet) this.#quietUntil = startedAt + QUIET_MS;
     for (const { key } of families) await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
     for (const [name, { latest }] of this.#counters)
       if (latest + TIMEOUT_MS.attempts < startedAt) this.#counters.delete(name);
@@ -74,18 +91,29 @@ export class TrafficReader {
 
   /** Returns the ports that another node has tried after that time, and within the last two seconds. */
   async readProbed(since: Ms): Promise<PortKey[]> {
-    const elements = [...(await this.#dump('probed', IPV4)), ...(await this.#dump('probed', IPV6))];
+    const elements: Element[] = [];
+    for (const ip of this.#families) elements.push(...(await this.#dump('probed', ip)));
     return elements.filter(({ earliest }) => earliest > since).map(({ key }) => key);
   }
 
+  async #readDatagrams(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
+    for (const { set, counter } of DATAGRAM_COUNTERS)
+      for (const { key, packets = 0 } of await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip))) {
+        const port = fromDatagramKey(key.toString('hex'));
+        const before = this.#datagrams.get(port);
+        if (before === undefined) continue;
+        if (packets > before[counter]) trafficOf(traffic, port)[counter] = packets - before[counter];
+        before[counter] = packets;
+      }
+  }
+
   async #readFamily(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
-    const trafficOf = (key: PortKey): PortTraffic => traffic.get(key) ?? traffic.set(key, { ...NO_TRAFFIC }).get(key)!;
     for (const counter of COUNTERS)
       for (const element of await this.#dump(counter, ip)) {
         const increment = this.#incrementOf(counter, element);
-        if (increment > 0) trafficOf(element.key)[counter] += increment;
+        if (increment > 0) trafficOf(traffic, element.key)[counter] += increment;
       }
-    for (const { key, earliest } of await this.#dump('active', ip)) trafficOf(key).activeAt = earliest;
+    for (const { key, earliest } of await this.#dump('active', ip)) trafficOf(traffic, key).activeAt = earliest;
   }
 
   #incrementOf(counter: Counter, element: Element): number {
@@ -108,4 +136,9 @@ export class TrafficReader {
       return { key: key.toString('hex'), packets, earliest: startedAt - ageMs, latest: endedAt - ageMs };
     });
   }
+}
+
+function trafficOf(traffic: Map<PortKey, PortTraffic>, key: PortKey): PortTraffic {
+  if (!traffic.has(key)) traffic.set(key, { ...NO_TRAFFIC });
+  return traffic.get(key)!;
 }

@@ -62,6 +62,7 @@ export class Gate implements FirewallGateChannel {
     logFailure: (error) => this.#logErrorOnce(`cannot count the clients of the virtual IPs: ${errorText(error)}`),
     hasTable: () => this.#keeper.tablesExist,
     isInstalled: () => this.#keeper.tablesExist && this.#keeper.clientRules.isInstalled,
+    families: () => this.#keeper.clientRules.families,
     write: (lists) =>
       this.#inTurn(() => (this.#keeper.tablesExist ? this.#keeper.clientRules.write(lists) : undefined)),
   };

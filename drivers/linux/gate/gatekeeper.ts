@@ -93,7 +93,11 @@ export class GateTableWriter {
   readonly #renewal: LeaseRenewalBatches;
   readonly packets: PacketRenewal;
   readonly relays: RelayWriter;
-  readonly clientRules = new ClientRuleWriter(this.#session, (messages) => this.#commit(messages));
+  readonly clientRules = new ClientRuleWriter({
+    session: this.#session,
+    commit: (messages) => this.#commit(messages),
+    lists: () => this.#lists,
+  });
   readonly #resetGuard = new ResetGuard((messages) => this.#commit(messages));
   #renewLateMaxMs: Ms = 0;
   readonly #history = { wasQuick: false };
@@ -360,7 +364,8 @@ export class GateTableWriter {
 
   /** Commits changes to the configured lists, together with the rules that depend on them. */
   #commitLists(changes: readonly NftMessage[], lists = this.#lists): Promise<void> {
-    return this.#commit([...changes, ...rewriteHookRules(lists)]);
+    this.clientRules.forgetIfOutdated(lists);
+    return this.#commit([...changes, ...rewriteHookRules(lists, { isCounting: this.clientRules.isInstalled })]);
   }
 
   async #withFlags(make: (flags: number) => Promise<void>): Promise<void> {

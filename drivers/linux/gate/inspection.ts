@@ -1,6 +1,6 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
 import type { Ms } from '../../../src/core/input.js';
-import { belongsToClientRules, rulesWhileCounting } from '../clients/rules.js';
+import { belongsToClientRules } from '../clients/rules.js';
 import {
   decodeChain,
   decodeElements,
@@ -63,7 +63,7 @@ export async function inspectGateTables(session: Dumping, lists: GateConfigLists
       wrong.push(missingTableText(table));
       continue;
     }
-    const { lacks, words } = await differences(session, table, chainsOf(table, lists));
+    const { lacks, words } = await differences(session, table, lists);
     tables.push({ table, ...found, lacks });
     wrong.push(...words);
   }
@@ -105,9 +105,11 @@ export const dumpChains = (session: Dumping, table: NftTable): Promise<{ name: s
 async function differences(
   session: Dumping,
   table: GateTable,
-  wantedChains: readonly NftChain[],
+  lists: GateConfigLists,
 ): Promise<{ lacks: GateTableRepairs | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
+  const wantedChains = chainsOf(table, lists);
+  const whileCounting = chainsOf(table, lists, true);
   // The rules that count clients may be present or not. They see only packets that the gate has admitted.
   // So may those that renew the lease, whose effect each renewal verifies. The kernel gives the set that they update a size.
   const isOfGate = (item: { name: string }): boolean =>
@@ -128,9 +130,9 @@ async function differences(
   const words: string[] = [];
   if (missingSets?.length !== 0 || obsoleteSets.length > 0) words.push(`the sets of table ${name} were changed`);
   if (missingChains?.length !== 0) words.push(`the chains of table ${name} were changed`);
-  for (const chain of wantedChains) {
+  for (const [i, chain] of wantedChains.entries()) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
-    if (![chain.rules, rulesWhileCounting(chain)].some((wanted) => JSON.stringify(found) === JSON.stringify(wanted)))
+    if (![chain.rules, whileCounting[i]!.rules].some((wanted) => JSON.stringify(found) === JSON.stringify(wanted)))
       words.push(`the rules of chain ${name} ${chain.name} were changed`);
   }
   return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains, obsoleteSets }, words };

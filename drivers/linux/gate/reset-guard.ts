@@ -17,17 +17,17 @@ import {
   type NftTable,
 } from '../netlink/nftables.js';
 import { NFT_META_KEY } from '../netlink/nftables-expression.js';
-import { POSTROUTING } from './hook-rules.js';
 import { addressKeys } from './relay-rules.js';
 import {
   drop,
-  equal,
+  hasTcpFlag,
+  lacksTcpFlags,
   IP_FAMILIES,
   isIn,
   meta,
   ofTcp,
+  POSTROUTING,
   setOfAddresses,
-  tcpFlags,
   unequal,
   type Rule,
 } from './rule-parts.js';
@@ -40,10 +40,9 @@ const GUARD_TABLE: NftTable = { family: 'inet', name: 'baton_drain ' };
 /** The packet priority that `inet baton` gives to such a reset, in host byte order. Queueing treats it like the default. */
 const PASSED = Buffer.from(Uint32Array.of(0xba70_0000).buffer).toString('hex');
 /** Matches RST without ACK, which answers a segment of an unknown connection (RFC 9293 section 3.10.7.1). */
-const ofUnknownConnection: Rule = [...ofTcp, ...tcpFlags('14'), equal('04')];
+export const ofUnknownConnection: Rule = [...hasTcpFlag('reset'), ...lacksTcpFlags('ack'), ...ofTcp];
 
 export const markResetAsPassed: Rule = [
-  ...ofUnknownConnection,
   { do: 'constant', bytes: PASSED },
   { do: 'set-meta', key: NFT_META_KEY.priority },
 ];

@@ -9,6 +9,10 @@ import {
 
 export type Rule = NftExpression[];
 
+export const HOOK = { prerouting: 0, input: 1, forward: 2, output: 3, postrouting: 4 } as const;
+/** This priority runs after source NAT (NF_IP_PRI_NAT_SRC, 100). */
+export const POSTROUTING = { hook: HOOK.postrouting, priority: 400 } as const;
+
 /** EtherTypes in network byte order. The element of `lease` is `arp` in the ARP table, and `ip` in the others. */
 export const LEASE_ETHERTYPES = {
   arp: Buffer.from('0806', 'hex'),
@@ -84,20 +88,23 @@ export const meta = (key: number): NftExpression => ({ do: 'meta', key });
 export const equal = (bytes: string): NftExpression => ({ do: 'equal', bytes });
 export const isIn = (set: string): NftExpression => ({ do: 'lookup', set, not: false });
 export const isNotIn = (set: string): NftExpression => ({ do: 'lookup', set, not: true });
+/** Ends baton's rules at this hook. The chains of other tables still see the packet. */
+export const accept: Rule = [{ do: 'accept' }];
 export const drop: NftExpression[] = [{ do: 'count' }, { do: 'drop' }];
 
 export const unequal = (bytes: string): NftExpression => ({ do: 'unequal', bytes });
 
 export const ICMP6_TYPE = { tooBig: '02', solicitation: '87', advertisement: '88' } as const;
-export const TCP_FLAG = { syn: '02', reset: '04', synAndAck: '12' } as const;
+export const PROTOCOL = { tcp: '06', udp: '11' } as const;
+export const TCP_FLAG = { syn: '02', reset: '04', ack: '10', synAndReset: '06', synAndAck: '12' } as const;
 /** ARPHRD_ETHER in host byte order, because it is compared with a value that the kernel puts into a register. */
 const ARPHRD_ETHER = Buffer.from(Uint16Array.of(1).buffer).toString('hex');
 
 export const ofIp: Rule = [meta(NFT_META_KEY.nfproto), equal('02')];
 export const ofIp6: Rule = [meta(NFT_META_KEY.nfproto), equal('0a')];
 export const ofEthernet: Rule = [meta(NFT_META_KEY.inType), equal(ARPHRD_ETHER)];
-export const ofTcp: Rule = [meta(NFT_META_KEY.l4proto), equal('06')];
-export const ofUdp: Rule = [meta(NFT_META_KEY.l4proto), equal('11')];
+export const ofTcp: Rule = [meta(NFT_META_KEY.l4proto), equal(PROTOCOL.tcp)];
+export const ofUdp: Rule = [meta(NFT_META_KEY.l4proto), equal(PROTOCOL.udp)];
 export const ofIcmp6: Rule = [meta(NFT_META_KEY.l4proto), equal('3a')];
 export const ofIcmp6Type = (type: string): Rule => [...ofIcmp6, field.icmpType, equal(type)];
 /** Loads the TCP flags that are set in `mask`. */
@@ -105,6 +112,18 @@ export const tcpFlags = (mask: string): Rule => [
   payload(NFT_PAYLOAD_BASE.transport, 13, 1),
   { do: 'mask', bytes: mask },
 ];
+
+/**
+ * Tests TCP flags before the protocol is known, with a mask of four bytes, which the kernel applies without a function
+ * call. The flags must be adjacent bits, because nft 1.1.3 lists any other mask of a nameless field wrongly.
+ */
+const testTcpFlags = (mask: string, value: string): Rule => [
+  payload(NFT_PAYLOAD_BASE.transport, 12, 4),
+  { do: 'mask', bytes: `00${mask}0000` },
+  equal(`00${value}0000`),
+];
+export const hasTcpFlag = (flag: 'syn' | 'reset' | 'ack'): Rule => testTcpFlags(TCP_FLAG[flag], TCP_FLAG[flag]);
+export const lacksTcpFlags = (flags: 'ack' | 'synAndReset'): Rule => testTcpFlags(TCP_FLAG[flags], '00');
 
 /** Matches the first segment of a TCP connection. */
 export const opensConnection: Rule = [...tcpFlags(TCP_FLAG.synAndAck), equal(TCP_FLAG.syn)];
@@ -121,6 +140,8 @@ export interface IpFamily {
   inNetdev: Rule;
   source: NftPayloadField;
   destination: NftPayloadField;
+  /** Loads the transport protocol in the cheapest way. In IPv6, it may follow extension headers. */
+  protocol: Extract<NftExpression, { do: 'payload' | 'meta' }>;
   flow: Rule;
   reverseFlow: Rule;
   /** Matches every fragment of a packet. In IPv6, the fragment header must be the first extension header. */
@@ -137,6 +158,7 @@ export const IPV4: IpFamily = {
   inNetdev: [meta(NFT_META_KEY.protocol), equal(LEASE_ETHERTYPES.ip.toString('hex'))],
   source: field.source4,
   destination: field.destination4,
+  protocol: payload(NFT_PAYLOAD_BASE.network, 9, 1),
   flow: flow4,
   reverseFlow: reverseFlow4,
   isFragment: [payload(NFT_PAYLOAD_BASE.network, 6, 2), { do: 'mask', bytes: '3fff' }, unequal('0000')],
@@ -158,12 +180,22 @@ export const IPV6: IpFamily = {
   inNetdev: [meta(NFT_META_KEY.protocol), equal(LEASE_ETHERTYPES.ip6.toString('hex'))],
   source: field.source6,
   destination: field.destination6,
+  protocol: { do: 'meta', key: NFT_META_KEY.l4proto },
   flow: flow6,
   reverseFlow: reverseFlow6,
   isFragment: [payload(NFT_PAYLOAD_BASE.network, 6, 1), equal('2c')],
   tooBig: ofIcmp6Type(ICMP6_TYPE.tooBig),
 };
 export const IP_FAMILIES = [IPV4, IPV6] as const;
+
+/** The length of an interface name key (IFNAMSIZ). Names are padded with zeros. */
+export const NIC_NAME_BYTES = 16;
+
+export function nicKey(name: string): Buffer {
+  const key = Buffer.alloc(NIC_NAME_BYTES);
+  key.write(name);
+  return key;
+}
 
 export const plain = (name: string, keyType: number, keyLength: number): NftSet => ({
   name,
@@ -189,12 +221,13 @@ export const LEASE_SET: NftSet = timed('lease', TYPE.etherType, 2);
 /**
  * Looks up the lease under a constant key, because a packet in a VRF may have no EtherType yet. nft(8) could not list
  * that, so the constant starts in register 11 and overwrites a value in register 2, which nft lists instead. That value
- * is never in the set, so a lease that was loaded from a saved ruleset opens nothing.
+ * is never in the set, so a lease that was loaded from a saved ruleset opens nothing. The mask has four bytes, because
+ * the kernel applies such a mask without a function call, and is zero, because versions of nft differ in its byte order.
  */
 function lookUpLease(key: Buffer, not: boolean): Rule {
   return [
     { do: 'meta', key: NFT_META_KEY.protocol, into: 2 },
-    { do: 'mask', bytes: '00ff', into: 2 },
+    { do: 'mask', bytes: '00000000', into: 2 },
     { do: 'constant', bytes: `00000000${key.toString('hex')}0000`, into: 11 },
     { do: 'lookup', set: LEASE_SET.name, not, from: 2 },
   ];

@@ -10,7 +10,8 @@
  *                postrouting 400  source after NAT, if the packet leaves by a NIC in `nic` and is not in `passing`. Replies
  *                                 of a service behind DNAT, local or remote, have a different source until this hook.
  *
- * The chains at these hooks (`hook-rules.ts`) jump to the chains of this file for the packets of floating addresses.
+ * The chains at these hooks (`hook-rules.ts`) admit the packets of an address that is held and leased, and jump to the
+ * chains of this file for those of the other floating addresses.
  *
  * The destination of outgoing packets and the source of incoming packets are never checked, because a standby node may
  * be a client of the active node, and so may a host that it routes, bridges or translates for. The active node's
@@ -58,13 +59,11 @@ import {
 import { NFT_META_KEY, NFT_PAYLOAD_BASE, nftUserDataForIfnameSet } from '../netlink/nftables-expression.js';
 import { hookChains, type GateConfigLists } from './hook-rules.js';
 import { EXEMPTION_CHAINS, EXEMPTION_SETS, jumpToExemptions } from './relay-exemptions.js';
-import { markResetAsPassed } from './reset-guard.js';
 import {
   drop,
   dynamic,
   equal,
   field,
-  hasLease,
   IP_FAMILIES,
   IPV4,
   IPV6,
@@ -74,6 +73,8 @@ import {
   lacksLease,
   LEASE_SET,
   meta,
+  NIC_NAME_BYTES,
+  nicKey,
   ofIp6,
   plain,
   setOfFlows,
@@ -97,8 +98,6 @@ const ARP_OUTPUT_HOOK = 1;
  * because nft(8) can reload a listed ruleset only if it knows all types.
  */
 export const GATE_TOKEN_KEY_BYTES = 6;
-/** The length of an interface name key (IFNAMSIZ). Names are padded with zeros. */
-const NIC_NAME_BYTES = 16;
 
 /**
  * How long a forwarded flow stays in the `passing` set, which exempts it from the source address check. This covers the
@@ -159,12 +158,10 @@ function guard(direction: 'in' | 'out', ip: IpFamily, only: Rule): Rule[] {
 }
 
 function chainsOfFamily(ip: IpFamily): NftChain[] {
-  const { version, inInet, destination, flow } = ip;
+  const { version, inInet, flow } = ip;
   const passing = `passing${version}`;
-  const isOpen = [...inInet, destination, isIn(`held${version}`), ...hasLease];
   return Object.entries<Rule[]>({
     in: [
-      [...isOpen, { do: 'return' }],
       ...guard('in', ip, [{ do: 'type-of-destination' }, equal(RTN_LOCAL)]),
       // Older kernels find an address in a VRF only on the interface that received the packet. `local` covers the
       // other interfaces, but runs after destination NAT.
@@ -173,7 +170,7 @@ function chainsOfFamily(ip: IpFamily): NftChain[] {
     local: guard('in', ip, []),
     through: [[...inInet, ...flow, { do: 'remember', set: passing, forMs: PASSING_MS }]],
     out: guard('out', ip, []),
-    post: [...guard('out', ip, [meta(NFT_META_KEY.outNic), isIn('nic'), ...flow, isNotIn(passing)]), markResetAsPassed],
+    post: guard('out', ip, [meta(NFT_META_KEY.outNic), isIn('nic'), ...flow, isNotIn(passing)]),
   }).map(([name, rules]) => ({ name: `${name}${version}`, rules }));
 }
 
@@ -227,8 +224,8 @@ export const INET_GATE_TABLE: GateTable = {
 
 export const GATE_TABLES = [ARP_GATE_TABLE, INET_GATE_TABLE] as const;
 
-export const chainsOf = (table: GateTable, lists: GateConfigLists): readonly NftChain[] =>
-  table === INET_GATE_TABLE ? [...hookChains(lists), ...table.chains] : table.chains;
+export const chainsOf = (table: GateTable, lists: GateConfigLists, isCounting = false): readonly NftChain[] =>
+  table === INET_GATE_TABLE ? [...hookChains(lists, isCounting), ...table.chains] : table.chains;
 
 /**
  * The name of one of the address or NIC lists that the rules look up. Each list is stored in one or more nftables sets,
@@ -266,12 +263,6 @@ function linkLocalKey(entry: string): Buffer {
 export function addressFromSetKey(key: Buffer): string | null {
   const address = ipBytesToText(key.subarray(0, IPV6.addressBytes));
   return address && withZone(address, nicNameFromSetKey(key.subarray(IPV6.addressBytes)));
-}
-
-function nicKey(name: string): Buffer {
-  const key = Buffer.alloc(NIC_NAME_BYTES);
-  key.write(name);
-  return key;
 }
 
 function portKey(port: string): Buffer {
@@ -331,9 +322,9 @@ export function repairGateTable(table: GateTable, repairs: GateTableRepairs, lis
   ];
 }
 
-/** Returns the messages that must be part of each transaction that changes these lists. */
-export function rewriteHookRules(lists: GateConfigLists): NftMessage[] {
-  const chains = hookChains(lists);
+/** Returns the messages that must be part of each transaction that changes these lists, or starts or ends the counting of clients. */
+export function rewriteHookRules(lists: GateConfigLists, { isCounting }: { isCounting: boolean }): NftMessage[] {
+  const chains = hookChains(lists, isCounting);
   return [...chains.map(({ name }) => flushRules(INET_GATE_TABLE, name)), ...ruleMessages(INET_GATE_TABLE, chains)];
 }
 

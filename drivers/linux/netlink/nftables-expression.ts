@@ -127,7 +127,7 @@ export function encodeExpressions(rule: readonly NftExpression[]): Buffer[] {
   return rule.map((expression) => nestExpression(NFTA_LIST_ELEM, expression));
 }
 
-function nestExpression(type: number, expression: NftExpression): Buffer {
+export function nestExpression(type: number, expression: NftExpression): Buffer {
   const [name, parts] = encodeExpression(expression);
   return nest(type, [attributeString(NFTA_EXPR.name, name), nest(NFTA_EXPR.data, parts)]);
 }

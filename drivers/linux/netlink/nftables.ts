@@ -20,6 +20,7 @@ import {
   decodeCountedPackets,
   decodeExpressions,
   encodeExpressions,
+  nestExpression,
   type NftExpression,
 } from './nftables-expression.js';
 
@@ -68,6 +69,7 @@ const NFTA_SET = {
   description: 9,
   id: 10,
   userData: 13,
+  expression: 17,
 } as const;
 const NFTA_SET_DESCRIPTION_SIZE = 1;
 const NFTA_ELEMENTS = { table: 1, set: 2, elements: 3 } as const;
@@ -116,6 +118,8 @@ export interface NftSet {
   size?: number;
   /** The user data that nft(8) stores with the set, in hex. */
   userData?: string;
+  /** Whether each element counts the packets whose lookup finds it. `decodeSet` does not report this. */
+  counts?: boolean;
 }
 
 export interface NftSetElement {
@@ -216,6 +220,7 @@ export function newSet(table: NftTable, set: NftSet, id: number): NftMessage {
       ? []
       : [nest(NFTA_SET.description, [attributeBe32(NFTA_SET_DESCRIPTION_SIZE, set.size)])]),
     ...(set.userData === undefined ? [] : [attribute(NFTA_SET.userData, Buffer.from(set.userData, 'hex'))]),
+    ...(set.counts ? [nestExpression(NFTA_SET.expression, { do: 'count' })] : []),
   ]);
 }
 

@@ -63,6 +63,8 @@ const CASES: Case[] = [
   },
   { title: 'a closed UDP port', protocol: 'udp', server: 'none', wanted: { ...SILENT, isListening: false } },
   { title: 'an IPv6-only listener', server: 'any-ipv6', from: [], wanted: UNUSED },
+  { title: 'single datagrams', protocol: 'udp', habit: 'once', wanted: UNUSED },
+  { title: 'another node as the only UDP client', protocol: 'udp', from: [HOST.peer], wanted: UNUSED },
 ];
 
 const numberOf = (title: string): number => 8000 + CASES.findIndex((it) => it.title === title);
@@ -200,7 +202,15 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
 
   it('attempts from another node are reported separately from client attempts', async () => {
     watcher.drainMessages();
-    expect((await nextInput(true)).probed).toEqual(portsOf('another node as the only client'));
+    const ports = ['another node as the only client', 'another node as the only UDP client'].flatMap(portsOf);
+    expect(new Set((await nextInput(true)).probed)).toEqual(new Set(ports));
+  });
+
+  it('each datagram counts once, however often its counter is read', () => {
+    for (const port of portsOf('single datagrams')) {
+      const own = readingsOf([...early, ...late], port);
+      expect([sum(own, 'attempts'), sum(own, 'replies')]).toEqual([3, 3]);
+    }
   });
 
   it('a connection counts once, however many segments it has', () => {

@@ -234,6 +234,43 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(isKnown()).toBe(true);
   });
 
+  it('G1: a held source address does not let an advertisement for another virtual IP pass', async () => {
+    const other = 'fd77:9::201';
+    const writer = await startWriter({ addresses: [V6, other] });
+    addAddresses([V6]);
+    const script = [
+      'from socket import *',
+      's = socket(AF_INET6, SOCK_RAW, IPPROTO_ICMPV6)',
+      `s.bind(('${V6}', 0))`,
+      `s.sendto(bytes([136] + 7 * [0]) + inet_pton(AF_INET6, '${other}'), ('fd77:9::2', 0))`,
+    ].join('\n');
+    await write(writer, [V6], 60_000);
+    expect(errorOutput(() => a.run('python3', '-c', script))).toContain('Operation not permitted');
+    await write(writer, [V6, other], 60_000);
+    expect(errorOutput(() => a.run('python3', '-c', script))).toBe('');
+  });
+
+  it('only the families with a virtual IP get rules that count clients, and the gate stays open when one is added', async () => {
+    const writer = await startWriter({ addresses: [V4] });
+    const countingChains = async (): Promise<string[] | null> => {
+      writer.send({ ask: 'count-clients' });
+      writer.send({ ask: 'inspect' });
+      expect(await writer.next(is('inspected'))).toMatchObject({ wrong: [], held: [V4] });
+      return nft(a, 'list ruleset').match(/(?<=chain )clients_in\d/g);
+    };
+    addAddresses();
+    await write(writer, [V4], 60_000);
+    expect(await countingChains()).toEqual(['clients_in4']);
+    expect(nft(a, 'list ruleset')).not.toMatch(/clients_\w+6/);
+    writer.send({
+      ask: 'burst',
+      orders: [{ kind: 'mind-file', addresses: BOTH, nics: ['eth0', 'eth1'], renewLateMaxMs: 20 }],
+    });
+    expect(await countingChains()).toEqual(['clients_in4', 'clients_in6']);
+    addStaticNeighbors();
+    expect(BOTH.map((address) => answers(address))).toEqual([true, false]);
+  });
+
   it('the gate also applies to a macvlan, and no frame is sent from its MAC without a lease', async () => {
     const writer = await startWriter();
     const mac = '02:ba:73:00:00:64';

@@ -30,6 +30,7 @@ export function formatAsNftDebug(expression: NftExpression): string {
       return `[ fib daddr${expression.onInNic ? ' . iif' : ''} type => reg 1 ]`;
     case 'count':
       return '[ counter pkts 0 bytes 0 ]';
+    case 'accept':
     case 'drop':
     case 'return':
       return `[ immediate reg 0 ${expression.do} ]`;

@@ -18,16 +18,19 @@ function declare(name, ...rest) {
   tests.push({ name, run: rest.find((it) => typeof it === 'function'), hooks });
 }
 export const it = Object.assign(declare, {
-  each: (rows) => (name, run) => {
-    for (const row of rows) {
-      const given = [row].flat();
-      let i = 0;
-      declare(
-        name.replace(/%s/g, () => String(given[i++])),
-        () => run(...given),
-      );
-    }
-  },
+  each:
+    (rows) =>
+    (name, ...rest) => {
+      const run = rest.at(-1);
+      for (const row of rows) {
+        const given = [row].flat();
+        let i = 0;
+        declare(
+          name.replace(/%s/g, () => String(given[i++])),
+          () => run(...given),
+        );
+      }
+    },
   skipIf: (condition) => (condition ? () => {} : declare),
   runIf: (condition) => (condition ? declare : () => {}),
   skip: () => {},

@@ -6,7 +6,7 @@ import type { ServicePort } from '../../../../src/core/io/probe-io.js';
 
 export interface Client extends ServicePort {
   from: string;
-  /** `repeat` makes a new attempt several times a second, `stay` uses one connection as often, and `once` sends one SYN. */
+  /** `repeat` makes a new attempt several times a second, `stay` uses one connection as often, and `once` sends one SYN or datagram. */
   habit: 'repeat' | 'stay' | 'once';
 }
 
@@ -27,6 +27,7 @@ function attempt(client: Client): void {
 }
 
 async function start(client: Client): Promise<void> {
+  if (client.habit === 'once' && client.protocol === 'udp') return attempt(client);
   if (client.habit === 'once') {
     const socket = open(client);
     await setImmediate();

@@ -29,6 +29,7 @@ export type ToWriter =
   /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
   | { ask: 'release' }
+  | { ask: 'count-clients' }
   /** Starts a write of the client counters that waits like one behind another program's transaction, or ends that wait. */
   | { ask: 'block'; isBlocked: boolean }
   | { ask: 'inspect' };
@@ -101,6 +102,7 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
         renewalProblem: gate.renewalProblem,
       });
     }
+    if (message.ask === 'count-clients') return gate.clientRules.write({ watched: [], ignored: [] });
     if (message.ask === 'release') return gate.release();
     if (message.ask === 'block' && !message.isBlocked) return unblock();
     if (message.ask === 'block') {

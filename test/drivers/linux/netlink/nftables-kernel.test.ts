@@ -132,11 +132,11 @@ describe('nftables transactions', () => {
     for (const v of [4, 6]) {
       const guard = (more = ''): string[] => [`!held${v} !real${v}${more}: jump`, `!lease !real${v}${more}: drop`];
       expect(['in', 'local', 'through', 'out', 'post'].map((name) => lookupsIn(INET_GATE_TABLE, name + v))).toEqual([
-        [`held${v} lease: return`, ...guard(), ...guard()],
+        [...guard(), ...guard()],
         guard(),
         [': remember'],
         guard(),
-        [...guard(` nic !passing${v}`), ': set-meta'],
+        guard(` nic !passing${v}`),
       ]);
     }
   });
