@@ -68,6 +68,16 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     seed: 23,
   },
   {
+    name: 'packet-outlasts-lease',
+    plants: 'a packet opens the gate for a quarter longer than the lease has left',
+    edits: [
+      { file: 'drivers/gate-extension.ts', find: '{ timeoutMs, ...', replace: '{ timeoutMs: 1.25 * timeoutMs, ...' },
+    ],
+    caughtBy: ['S1', 'S2', 'S9', 'S11'],
+    aim: 'holder-stopped',
+    seed: 1,
+  },
+  {
     name: 'lease-loss-ignored',
     plants: 'a node whose lease has expired keeps serving and renewing its gate until it is told to stop',
     edits: [
