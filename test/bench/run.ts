@@ -38,6 +38,7 @@ import { quorumsBench } from './quorums.js';
 import { scaleBench } from './scale.js';
 import { simulatorBench } from './simulator.js';
 import { takeoverBench } from './takeover-bench.js';
+import { throughputBench } from './throughput.js';
 import { storageBench } from './storage.js';
 import { packagesBench } from './packages.js';
 import { movesBench } from './moves.js';
@@ -80,6 +81,7 @@ const BENCHES: Record<string, Bench> = {
   nfs: nfsBench,
   mac: macBench,
   gate: gateBench,
+  throughput: throughputBench,
   latency: latencyBench,
   packages: packagesBench,
   memory: memoryBench,
