@@ -9,15 +9,30 @@ import { transform } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
 import { STRATEGIES } from '../../src/simulation/explorer/strategy-registry.js';
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { RELEASE_TAG } from '../suites.js';
 import { MutantBuilder, REPO_ROOT } from './build.js';
 import { MUTANTS } from './catalogue.js';
 import { applyMutant, type Mutant } from './mutant.js';
-import { renderPlantedBugsPage } from './page.js';
 import { runExplorerProcess, type ExplorerProcessResult } from './trial.js';
 
-const WITHIN_MS = 240_000;
+/** In CI, the explorer gets only the time that the kernel suite leaves. */
+const WITHIN_MS = 540_000;
 const INVARIANTS_PAGE = await readFile(join(REPO_ROOT, 'docs/reference/internals/invariants.md'), 'utf8');
 const INVARIANTS = [...INVARIANTS_PAGE.matchAll(/^\| \*\*([SL]\d+)\*\* \|/gm)].map(([, name]) => name!);
+
+/** CI runs these bugs, which have short seeds and break different mechanisms. The release tier runs all. */
+const IN_CI = [
+  'old-document-elected',
+  'given-away-early',
+  'gate-stays-open',
+  'full-polling-skipped',
+  'replay-window-off',
+  'address-on-both',
+  'let-go-before-halt',
+  'left-is-enough',
+  'taken-uncommitted',
+  'started-without-offer',
+];
 
 describe('the catalog of planted bugs', () => {
   test('the mutation test catalog has at least 30 uniquely named bugs, and at least one for each invariant', () => {
@@ -39,31 +54,8 @@ describe('the catalog of planted bugs', () => {
     },
   );
 
-  test('docs/reference/internals/planted-bugs.md lists every planted bug as caught', async () => {
-    const text = await readFile(join(REPO_ROOT, 'docs/reference/internals/planted-bugs.md'), 'utf8');
-    const told = [...text.matchAll(/^\| ([a-z\d-]+) \| (.*?) \| ([SL]\d+) \|/gm)].map(([, name, plants]) => [
-      name,
-      plants,
-    ]);
-    const hint = 'npm run mutants -- --markdown docs/reference/internals/planted-bugs.md';
-    expect(told, hint).toEqual(MUTANTS.map(({ name, plants }) => [name, plants]));
-  });
-
-  test('the generated page lists the bugs in catalog order and marks those that survived', () => {
-    const [one, other] = MUTANTS as [Mutant, Mutant];
-    const caught = { invariant: 'S1', seed: 3, text: '' } as const;
-    const text = renderPlantedBugsPage(
-      [one, other],
-      [
-        { mutant: other, found: { aim: null, caught: null, seeds: 9, cpuMs: 4000, broke: null } },
-        { mutant: one, found: { aim: 'leftover', caught, seeds: 3, cpuMs: 1250, broke: null } },
-      ],
-    );
-    expect(text).toContain('catches 1 of 2 bugs. The number of seeds needed has a median of 3 and a maximum of 3.\n');
-    expect(text.trim().split('\n').slice(-2)).toEqual([
-      `| ${one.name} | ${one.plants} | S1 | leftover | 3 |`,
-      `| ${other.name} | ${other.plants} | **none** | random | 9 |`,
-    ]);
+  test('every bug that is listed for CI is in the catalog', () => {
+    expect(IN_CI.filter((name) => !MUTANTS.some((mutant) => mutant.name === name))).toEqual([]);
   });
 
   test('applying a planted bug throws if its search text is missing or occurs twice', () => {
@@ -91,10 +83,14 @@ function run(explorer: string, aim: string | null, seed: number): Promise<Explor
   return runExplorerProcess({ explorer, order: { aim, from: seed, to: seed, untilCaught: true }, withinMs: WITHIN_MS });
 }
 
-test.each(MUTANTS)(
-  'random fault simulation catches the planted bug $name: $plants',
-  { tags: 'release', timeout: WITHIN_MS },
-  async (mutant) => {
+/** Leaves a test to the release tier unless it concerns a bug that CI runs. */
+function tagsFor(mutants: Mutant[]): string[] {
+  return mutants.some(({ name }) => IN_CI.includes(name)) ? [] : [RELEASE_TAG];
+}
+
+for (const mutant of MUTANTS) {
+  const tags = tagsFor([mutant]);
+  test(`random fault simulation catches the planted bug ${mutant.name}: ${mutant.plants}`, { tags }, async () => {
     const { lines, broke } = await run(await builder.build(mutant), mutant.aim, mutant.seed);
     expect(broke).toBeNull();
     const said = lines.flatMap(({ violations }) => violations.map(({ invariant }) => invariant));
@@ -103,15 +99,14 @@ test.each(MUTANTS)(
       said.some((name) => mutant.caughtBy.some((known) => known === name)),
       hint,
     ).toBe(true);
-  },
-);
+  });
+}
 
-const seeds = [...new Map(MUTANTS.map(({ aim, seed }) => [`${aim} ${seed}`, { aim, seed }])).values()];
+const seeds = new Map(MUTANTS.map(({ aim, seed }) => [`strategy ${aim}, seed ${seed}`, { aim, seed }]));
 
-test.each(seeds)(
-  'random fault simulation finds no invariant violation without a planted bug: strategy $aim, seed $seed',
-  { tags: 'release', timeout: WITHIN_MS },
-  async ({ aim, seed }) => {
+for (const [label, { aim, seed }] of seeds) {
+  const tags = tagsFor(MUTANTS.filter((mutant) => mutant.aim === aim && mutant.seed === seed));
+  test(`random fault simulation finds no invariant violation without a planted bug: ${label}`, { tags }, async () => {
     expect((await exploreSeed(seed, aim)).violations).toEqual([]);
-  },
-);
+  });
+}

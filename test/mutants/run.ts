@@ -2,15 +2,13 @@
  * `npm run mutants` runs the explorer against each planted bug, seed after seed, until the bug is caught. It prints a
  * table, and exits with code 1 if a bug survives.
  *
- *   npm run mutants -- [NAME...] [--seeds 5000] [--aim AIM] [--jobs 1] [--json] [--markdown FILE]
+ *   npm run mutants -- [NAME...] [--seeds 5000] [--aim AIM] [--jobs 1] [--json]
  */
-import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { MutantBuilder } from './build.js';
 import { MUTANTS } from './catalogue.js';
 import { strategiesToTry, searchForCatchingSeed, type SeedSearchResult } from './hunt.js';
 import type { Mutant } from './mutant.js';
-import { renderPlantedBugsPage, type MutantResult } from './page.js';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -19,7 +17,6 @@ const { values, positionals } = parseArgs({
     aim: { type: 'string' },
     jobs: { type: 'string', default: '1' },
     json: { type: 'boolean', default: false },
-    markdown: { type: 'string' },
   },
 });
 
@@ -34,7 +31,6 @@ const width = Math.max(...chosen.map(({ name }) => name.length));
 const builder = new MutantBuilder();
 const clean = await builder.build(null);
 const left = [...chosen];
-const rows: MutantResult[] = [];
 let survivors = 0;
 
 function row({ name }: Mutant, { caught, seeds, cpuMs, broke, aim }: SeedSearchResult): string {
@@ -54,7 +50,6 @@ async function job(): Promise<void> {
       seeds: Number(values.seeds),
       aims: strategiesToTry(mutant, values.aim),
     });
-    rows.push({ mutant, found });
     if (found.caught === null) survivors++;
     process.stdout.write(
       values.json ? `${JSON.stringify({ name: mutant.name, ...found })}\n` : `${row(mutant, found)}\n`,
@@ -64,6 +59,5 @@ async function job(): Promise<void> {
 
 await Promise.all(Array.from({ length: Number(values.jobs) }, job));
 await builder.end();
-if (values.markdown !== undefined) writeFileSync(values.markdown, renderPlantedBugsPage(chosen, rows));
 if (!values.json) process.stdout.write(`${chosen.length - survivors} of ${chosen.length} caught\n`);
 process.exitCode = survivors > 0 ? 1 : 0;
