@@ -3,7 +3,6 @@ import type { Command } from '@oclif/core';
 import { groupCommands } from '../src/cli/command-groups.js';
 import {
   synopsisArguments,
-  exampleLines,
   expandHelpTemplate,
   describeParameter,
   commandSummary,
@@ -14,6 +13,12 @@ import {
 /** The page is written by hand above this line, and generated below it. */
 export const GENERATED_MARK =
   '<!-- The rest of this page is generated from src/cli/commands. To update it, run: npm run docs:commands -->';
+
+/** The page's conventions explain the flags with these descriptions, so a command only names them in its synopsis. */
+const COMMON_FLAGS = new Set([
+  'Show what would be done, without doing it',
+  'Do not ask for confirmation if the command has a harmful side effect',
+]);
 
 /** Returns `page` with everything after the mark replaced. */
 export function withCommandReference(page: string, commands: readonly CommandManifestEntry[]): string {
@@ -42,11 +47,13 @@ function commandBlocks(command: CommandManifestEntry): string[] {
   const text = (template: string): string => markdown(expandHelpTemplate(template, command));
   const args = Object.values(command.args).filter(({ hidden }) => !hidden);
   // Only `--json` and the path flags have a help group. They are described once for all commands.
-  const flags = Object.values(command.flags).filter(({ hidden, helpGroup }) => !hidden && !helpGroup);
+  const listed = Object.values(command.flags).filter(({ hidden, helpGroup }) => !hidden && !helpGroup);
+  const common = listed.filter(({ description = '' }) => command.usage === undefined && COMMON_FLAGS.has(description));
+  const flags = listed.filter((flag) => !common.includes(flag));
+  const optional = [...common.map((flag) => `[${flagHead(flag)}]`), '[FLAGS]'];
   const required = flags.filter((flag) => flag.required).map(flagHead);
-  const usage = ['baton', commandName(command), ...synopsisArguments(command), ...required, '[FLAGS]'].join(' ');
+  const usage = ['baton', commandName(command), ...synopsisArguments(command), ...required, ...optional].join(' ');
   const aliases = aliasesOf(command);
-  const examples = exampleLines(command);
   return [
     `### baton ${commandName(command)}`,
     `${text(commandSummary(command).replace(/\.$/, ''))}.`,
@@ -65,7 +72,6 @@ function commandBlocks(command: CommandManifestEntry): string[] {
         ...flags.map((flag) => [`\`${flagHead(flag)}\``, text(describeParameter(flag))]),
       ],
     ),
-    examples.length === 0 ? '' : fenced('sh', examples),
   ];
 }
 

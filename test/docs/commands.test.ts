@@ -1,5 +1,6 @@
 /** Every `baton ...` command line in the manual names a real command and real flags. */
 import { expect, test } from 'vitest';
+import { exampleLines, type CommandManifestEntry } from '../../packaging/man-pages.js';
 import {
   codeSpans,
   manualPages,
@@ -24,7 +25,7 @@ interface CommandDefinition {
 
 /** The build generates the manifest from the command classes. */
 const manifest = JSON.parse(readRepositoryFile('oclif.manifest.json')) as {
-  commands: Record<string, CommandDefinition>;
+  commands: Record<string, CommandDefinition & CommandManifestEntry>;
 };
 
 function spellings([name, { char, allowNo, aliases = [] }]: [string, FlagDefinition]): string[] {
@@ -93,6 +94,15 @@ test('every command line in the manual names a real command and real flags', () 
   const pages = manualPages();
   expect(pages.flatMap(invocations).length).toBeGreaterThan(100);
   expect(pages.flatMap(wrongCommands).join('\n')).toBe('');
+});
+
+test('every example in the help names a real command and real flags', () => {
+  const page = parsePage(
+    'help',
+    ['```sh', ...Object.values(manifest.commands).flatMap(exampleLines), '```'].join('\n'),
+  );
+  expect(invocations(page).length).toBeGreaterThan(50);
+  expect(wrongCommands(page)).toEqual([]);
 });
 
 test('an unknown command or flag is found in prose and in code, but not in output or comments', () => {

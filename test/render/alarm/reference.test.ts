@@ -29,7 +29,7 @@ code (\`what\` in JSON), because the text may change between releases. In the co
 | \`what\` | The code. |
 | \`since\` | When the alarm was raised. |
 | \`about\` | The \`package\`, \`program\`, other \`node\`, network (\`net\`), interface (\`nic\`) or \`address\` that the alarm is about, where they apply. |
-| \`details\` | The other facts that the text states. They depend on the code, and may be absent if batond is version 0.4.0 or older. |
+| \`details\` | The other facts that the text states. They depend on the code. |
 | \`text\` | The message, including any advice. |
 | \`statement\` | The message without its advice. It is absent if there is no advice. |
 | \`command\` | The shell command with which the message ends, if it does. |
@@ -73,11 +73,9 @@ function section([code, entry]: [string, AlarmEntry]): string {
 }
 
 test('docs/reference/alarms.md matches the catalog', async () => {
-  const groups = Object.entries(ALARM_GROUPS).map(([heading, entries]) => {
-    const alarms = Object.entries(entries);
-    const index = alarms.map(([code, { title }]) => `| [\`${code}\`](#${code}) | ${title} |\n`).join('');
-    return [`## ${heading}\n\n| Code | Summary |\n| --- | --- |\n${index}`, ...alarms.map(section)].join('\n');
-  });
+  const groups = Object.entries(ALARM_GROUPS).map(([heading, entries]) =>
+    [`## ${heading}\n`, ...Object.entries(entries).map(section)].join('\n'),
+  );
   await expect([INTRODUCTION, ...groups].join('\n')).toMatchFileSnapshot('../../../docs/reference/alarms.md');
 });
 
