@@ -132,7 +132,7 @@ export function addManPages(tree: PackageTree, root: string, { date }: Release):
 
 /** Adds the documentation with the same layout as in the repository, so that relative links keep working. */
 export function addDocs(tree: PackageTree, root: string): void {
-  const pages = ['README.md', ...listFilesRecursively(join(root, 'docs')).map((path) => `docs/${path}`)];
+  const pages = ['README.md', 'SECURITY.md', ...listFilesRecursively(join(root, 'docs')).map((path) => `docs/${path}`)];
   for (const path of pages.filter((it) => !/\.service$|^docs\/samples\//.test(it)))
     tree.copy(join(root, path), join(DOC, path));
   for (const name of listFilesRecursively(join(root, 'docs/samples'))) {

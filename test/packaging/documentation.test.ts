@@ -15,6 +15,7 @@ test('the Debian package contains every page of the manual, and man pages in sec
   expect(listFilesRecursively(tree.folder)).toEqual(
     expect.arrayContaining([
       ...pages.map((path) => `usr/share/doc/baton/docs/${path}`),
+      'usr/share/doc/baton/SECURITY.md',
       'usr/share/man/man1/baton.1.gz',
       'usr/share/man/man5/baton-config.5.gz',
       'usr/share/man/man8/batond.8.gz',
