@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import type { LocalPackageState } from '../../../../src/core/environment.js';
+import { advanceFirstClaims, isFirstClaimPending } from '../../../../src/core/takeover/floating/first-claim.js';
+import { contextOf } from '../direct-context.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { makeTypicalKernel } from '../bench.js';
 import { FloatingBench, FLOATING_V4, type GateOrder, packageWithAddresses } from './floating-bench.js';
@@ -56,4 +59,39 @@ test.each<[string, number[], string[]]>([
   }
   expect(bench.probes.length).toBeGreaterThan(3);
   expect(Object.values(bench.state.alarms).map(({ what }) => what)).toEqual(alarms);
+});
+
+type Fact = 'served' | 'unleased-peer' | 'adopting' | 'one-node' | 'no-lease' | 'inherited' | 'released' | 'silent';
+
+test.each<[string, LocalPackageState['state'], Fact[], { waits: boolean; probes: boolean }]>([
+  ['a first start is probed', 'halted', [], { waits: true, probes: true }],
+  ['that probe needs no lease', 'halted', ['no-lease'], { waits: true, probes: true }],
+  ['silence ends the wait', 'halted', ['silent'], { waits: false, probes: true }],
+  ['a failover is not probed', 'halted', ['served'], { waits: false, probes: false }],
+  ['a resumption is not probed', 'suspended', [], { waits: false, probes: false }],
+  ['an adoption is never probed', 'halted', ['adopting', 'unleased-peer'], { waits: false, probes: false }],
+  ['O7: a peer may contest a start', 'halted', ['served', 'unleased-peer'], { waits: true, probes: true }],
+  ['O7: a peer may contest a resumption', 'suspended', ['unleased-peer'], { waits: true, probes: true }],
+  ['O7: that probe needs a lease', 'halted', ['unleased-peer', 'no-lease'], { waits: true, probes: false }],
+  ['O7: a running package goes on', 'running', ['unleased-peer'], { waits: false, probes: false }],
+  ['O7: the peer must be listed', 'suspended', ['unleased-peer', 'one-node'], { waits: false, probes: false }],
+  ['other software keeps its address', 'halted', ['inherited'], { waits: true, probes: false }],
+  ['a released address is adopted', 'halted', ['inherited', 'released'], { waits: false, probes: false }],
+])('%s', (_, state, facts, expected) => {
+  const has = (fact: Fact): boolean => facts.includes(fact);
+  const nodes = has('one-node') ? ['alpha'] : ['alpha', 'beta'];
+  const bench = new FloatingBench({ packages: [{ ...packages[0]!, nodes }] }).start([]);
+  const claims = bench.state.floating.firstClaims!;
+  bench.place({ web: 5 });
+  bench.job().state = state;
+  if (!has('no-lease')) bench.servingPermission.leaseEnd = bench.now + 1;
+  if (has('served')) claims.served['web'] = true;
+  if (has('adopting')) bench.state.floating.adopting = ['web'];
+  if (has('silent')) claims.probes['web'] = { dueAt: Infinity, silentRounds: 4, answeredRounds: 0 };
+  if (has('inherited'))
+    claims.inherited['web'] = { addresses: [FLOATING_V4], wasSeen: false, isReleased: has('released') };
+  const context = contextOf(bench, has('unleased-peer'));
+  const waits = isFirstClaimPending(context, 'web');
+  advanceFirstClaims(context);
+  expect({ waits, probes: 'web' in claims.probes }).toEqual(expected);
 });
