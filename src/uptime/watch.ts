@@ -29,6 +29,7 @@ import {
 } from './service.js';
 import * as sight from './package-view.js';
 import { describeServiceFault } from '../render/wording/service-fault.js';
+import { moveOf, isRelayOrdered } from '../core/membership/moves/move.js';
 
 /** An election finishes within this many node timeouts. A node that has no coordinator for longer may itself be cut off. */
 const ELECTION_TIMEOUTS = 5;
@@ -238,7 +239,7 @@ export class PackageAvailabilityLogger {
     if (heard === undefined || (isLeaving && !track.isLeaving && heard.health === 'alive')) track.sureAt = this.#now;
     else track.sureAt = Math.max(track.sureAt, heard.heardAt);
     track.isLeaving = isLeaving;
-    if (placement?.giver?.relay === 'run') track.relayEpoch = placement.epoch;
+    if (placement && isRelayOrdered(placement)) track.relayEpoch = placement.epoch;
   }
 
   /**
@@ -249,7 +250,7 @@ export class PackageAvailabilityLogger {
     const placement = sight.currentPlacement(this.#node, pkg.name);
     if (pkg.providerAddresses !== undefined || fault !== null) return false;
     if (placement?.state !== 'run' || this.#now - sureAt > this.#node.cluster.timing.nodeTimeoutMs / 2) return false;
-    return placement.giver?.relay === 'run' || sight.isSameEpoch(placement.epoch, relayEpoch);
+    return isRelayOrdered(placement) || sight.isSameEpoch(placement.epoch, relayEpoch);
   }
 
   #beginService(track: PackageTrack, server: sight.ServingNode, fault: ServiceFault | null): void {
@@ -324,9 +325,10 @@ export class PackageAvailabilityLogger {
     }
     const phase = sight.phaseOf(this.#node, name, track.record, track.server);
     const placement = sight.currentPlacement(this.#node, name);
+    const move = moveOf(placement);
     // Only a node that still runs the package can relay its clients, so its silence was no proof of an outage.
     const isRelaying =
-      placement?.giver?.relay === 'run' && sight.isSameEpoch(placement.giver.epoch, track.server?.epoch);
+      move.is === 'relayed' && !move.isEnding && sight.isSameEpoch(move.source.epoch, track.server?.epoch);
     if (track.isUnheard && isOutagePhase(track.phase) && track.cause === 'unheard' && isRelaying)
       return this.#logPhase(track, 'unknown', 'unheard', track.since);
     const isUnfenced = track.record?.doubt === 'unfenced';

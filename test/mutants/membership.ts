@@ -344,7 +344,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       },
       {
         file: 'src/core/placement/placement.ts',
-        find: 'giver !== undefined && snapshot.released[name] !== true',
+        find: "move.is !== 'none' && snapshot.released[name] !== true",
         replace: 'false',
       },
     ],

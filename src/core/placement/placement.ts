@@ -56,6 +56,7 @@ import { findPackage } from '../base/lookup.js';
 import { directDependents } from './candidates/group.js';
 import { batchIntervalMs } from '../base/batching.js';
 import type { Reason } from '../reporting/reason.js';
+import { moveOf, isRelayed } from '../membership/moves/move.js';
 
 export interface PlacementDecision {
   verdicts: Record<string, PlacementVerdict>;
@@ -347,10 +348,10 @@ export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, no
  * running on its old node.
  */
 function whyUnprepared(snapshot: ClusterSnapshot, name: string, node: string): Reason | null {
-  const { giver } = snapshot.document.placements[name] ?? {};
+  const move = moveOf(snapshot.document.placements[name]);
   const { isBehind, jobs } = snapshot.nodes[node]!;
-  const hasArrived = giver?.relay !== undefined && jobs[name]?.state === 'running';
-  return giver !== undefined && !hasArrived && isBehind ? { code: 'state-behind', node } : null;
+  const hasArrived = move.is === 'relayed' && jobs[name]?.state === 'running';
+  return move.is !== 'none' && !hasArrived && isBehind ? { code: 'state-behind', node } : null;
 }
 
 /**
@@ -394,7 +395,7 @@ function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boo
   // the full start timeout again.
   if (placement.state === 'halt') return isHeld(snapshot.memory.failed[`${name}@${node}`], snapshot.now);
   // In a relayed move, the destination node is at fault only while the source node is serving and waiting for it.
-  if (placement.giver?.relay !== undefined) {
+  if (isRelayed(placement)) {
     const source = snapshot.nodes[placement.giver.node];
     const isAwaited = source?.health === 'alive' && source.jobs[name]?.state === 'running';
     if (!isAwaited || snapshot.nodes[node]?.jobs[name]?.state !== 'starting') return false;
@@ -428,13 +429,14 @@ function nextPlacement(
 ): Placements[string] | null {
   if (verdict.to === 'as-is') return null;
   const { name } = candidate;
-  const { node, state, giver } = placements[name] ?? { node: null, state: 'halt' };
+  const { node, state } = placements[name] ?? { node: null, state: 'halt' };
+  const move = moveOf(placements[name]);
   const goes = verdict.to === 'node' ? verdict.node : null;
   if (node === null) return goes === null ? null : { node: goes, state: 'run' };
-  if (giver?.relay !== undefined && snapshot.released[name] !== true)
+  if (move.is === 'relayed' && snapshot.released[name] !== true)
     return nextPlacementDuringRelay(snapshot, candidate, verdict);
   if (goes === node) {
-    const mayRunOnMoveSource = giver !== undefined && snapshot.released[name] !== true;
+    const mayRunOnMoveSource = move.is !== 'none' && snapshot.released[name] !== true;
     if (state === 'run' || mayRunOnMoveSource || whyStorageBlocksPackageStart(snapshot, candidate, node) !== null)
       return null;
     return { node, state: 'run' };
@@ -444,7 +446,7 @@ function nextPlacement(
   const sourceNode = snapshot.sourceNodes[name];
   if (
     sourceNode &&
-    giver?.relay === undefined &&
+    move.is !== 'relayed' &&
     snapshot.nodes[sourceNode]?.health === 'alive' &&
     snapshot.nodes[sourceNode].stores
   )
@@ -454,14 +456,14 @@ function nextPlacement(
   // that may have died in the meantime.
   const waits = goes !== null && canFollowOrders(snapshot, node) && isStoreConfirmationPending(snapshot, goes);
   if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
-  if (goes !== null && state === 'run' && giver === undefined && mayFailOverEarly(snapshot, node))
+  if (goes !== null && state === 'run' && move.is === 'none' && mayFailOverEarly(snapshot, node))
     return isFreeOfOppositeMoves(placements, node, goes) ? { node: goes, state: 'run', giver: { node } } : null;
   if (state !== 'run' || (isSuspect(snapshot, node) && !causeTraits(verdict.cause).isCommand)) return null;
-  const isRelayed = goes !== null && mayRelay(snapshot, candidate, goes, verdict.cause);
-  if (isRelayed !== false) {
+  const canRelay = goes !== null && mayRelay(snapshot, candidate, goes, verdict.cause);
+  if (canRelay !== false) {
     const { drainMs } = candidate;
     const source = { node, relay: 'run' as const, ...(drainMs !== undefined && { drainMs }) };
-    return waits || isRelayed === 'soon' ? null : { node: goes, state: 'run', giver: source };
+    return waits || canRelay === 'soon' ? null : { node: goes, state: 'run', giver: source };
   }
   if (goes !== null && isPreparable(snapshot, placements, candidate, node, goes))
     return waits ? null : { node: goes, state: 'run', giver: { node } };
@@ -485,9 +487,10 @@ function isPreparable(
  * must not happen, because the coordinator delays its commit notices to a node that is giving one up.
  */
 function isFreeOfOppositeMoves(placements: Placements, from: string, to: string): boolean {
-  return !Object.values(placements).some(
-    ({ node, giver }) => giver && !giver.relay && (giver.node === to || node === from),
-  );
+  return !Object.values(placements).some((placement) => {
+    const move = moveOf(placement);
+    return move.is === 'prepared' && (move.source.node === to || placement.node === from);
+  });
 }
 
 /**

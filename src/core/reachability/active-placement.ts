@@ -10,6 +10,7 @@ import { freshAttempts } from './attempts.js';
 import type { ProbedPackage } from './plan.js';
 import { freshConnections, freshCounts } from './port-state.js';
 import type { ActivePlacement, ReachabilityContext } from './state.js';
+import { isRelayed, drainingNodeOf } from '../membership/moves/move.js';
 
 /** Two observers tell a fault of the service from their own, and more would only add load. */
 const OBSERVERS_MAX = 2;
@@ -32,12 +33,12 @@ function jobOnConnectedNode(
 function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage): ActivePlacement | null {
   const placement = clusterState(context.membership)?.placements[probed.pkg.name];
   if (placement?.node == null || placement.state !== 'run') return null;
-  const { node, epoch, giver } = placement;
+  const { node, epoch } = placement;
   const job = jobOnConnectedNode(context, probed, node);
   if (job?.state !== 'running' || job.provider === 'waiting') return null;
   if (job.epoch !== null && compareVersions(job.epoch, epoch) !== 0) return null;
   const isForwarded = context.now < context.state.packages[probed.pkg.name]!.forwardedUntil;
-  const relay = !isForwarded ? null : giver?.drainMs === undefined ? 'forwarding' : 'draining';
+  const relay = !isForwarded ? null : drainingNodeOf(placement) === null ? 'forwarding' : 'draining';
   const tag = (2 * (epoch.term + epoch.revision) + Number(relay !== null)) % 0x10000;
   return { node, tag, relay, since: context.now };
 }
@@ -46,7 +47,7 @@ function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage
 export function trackActivePlacement(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
   const known = state.packages[probed.pkg.name]!;
-  const hasRelay = clusterState(context.membership)?.placements[probed.pkg.name]?.giver?.relay !== undefined;
+  const hasRelay = isRelayed(clusterState(context.membership)?.placements[probed.pkg.name]);
   if (hasRelay) known.forwardedUntil = FAR_FUTURE;
   else if (known.forwardedUntil === FAR_FUTURE)
     known.forwardedUntil = now + forwardingMs(context.env.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;

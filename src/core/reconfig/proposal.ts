@@ -18,6 +18,7 @@ import { restartProblems, revisionNumber, type ConfigChangeImpact, type ConfigTe
 import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
 import { relayedMoves } from '../membership/moves/relayed-move.js';
 import { loadConfigText } from './config-transfer.js';
+import { drainingNodeOf, hasMoveInProgress } from '../membership/moves/move.js';
 
 /**
  * Handles a request to apply a configuration. Returns the reason for a refusal, or null if the revision was proposed or
@@ -120,13 +121,13 @@ export function proposeRevision(
 
 /** Returns whether no short-lived transition is in progress, such as a voter change or a package handover. */
 export function isClusterStateSettled({ voters, placements, file }: ClusterState): boolean {
-  if (voters.previous !== undefined || Object.values(placements).some(({ giver }) => giver !== undefined)) return false;
+  if (voters.previous !== undefined || Object.values(placements).some(hasMoveInProgress)) return false;
   return file?.before === undefined || (file.trial !== undefined && file.barred === undefined);
 }
 
 /** Returns the reason for a refusal if a drain is in progress, because it may last too long to wait for. */
 function drainBlocker(document: ClusterState): string | null {
-  const [name, move] = relayedMoves(document).find(([, { giver }]) => giver.drainMs !== undefined) ?? [];
+  const [name, move] = relayedMoves(document).find(([, placement]) => drainingNodeOf(placement) !== null) ?? [];
   if (move === undefined) return null;
   return `${name} is still draining its connections on ${move.giver.node}. Try again when baton status no longer shows the drain`;
 }

@@ -9,6 +9,7 @@ import { compareVersions, type Placement } from '../../core/membership/replicati
 import type { NodeState } from '../../core/node.js';
 import { burstKey } from '../../core/takeover/announce/burst-order.js';
 import { routableAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
+import { hasMoveInProgress, isRelayed } from '../../core/membership/moves/move.js';
 
 /** A package whose connections are reset when it moves. */
 export interface ResetPackage {
@@ -73,7 +74,7 @@ export type TicklePhase = 'relayed' | 'unconfirmed' | 'complete';
 export function ticklePhase(state: NodeState, { name, burstKeys }: ResetPackage): TicklePhase | null {
   const job = state.jobs[name];
   if (job?.state !== 'running' || job.isUntold) return null;
-  if (placementOf(state, name)?.giver?.relay !== undefined) return job.relay === undefined ? 'relayed' : null;
+  if (isRelayed(placementOf(state, name))) return job.relay === undefined ? 'relayed' : null;
   const { bursts } = state.takeover.announcer;
   // Announcements with another cause repeat what the clients already know.
   if (burstKeys.some((key) => bursts[key]?.round === 0 && bursts[key].cause === 'takeover')) return null;
@@ -82,8 +83,9 @@ export function ticklePhase(state: NodeState, { name, burstKeys }: ResetPackage)
 
 /** Returns the peer that has completed its takeover of the package, which makes the lists of other nodes obsolete. */
 export function peerThatRuns(state: NodeState, name: string): string | undefined {
-  const { node = null, giver } = placementOf(state, name) ?? {};
-  const peer = node === null || giver !== undefined ? undefined : state.membership.peers[node];
+  const placement = placementOf(state, name);
+  const node = placement?.node ?? null;
+  const peer = node === null || hasMoveInProgress(placement) ? undefined : state.membership.peers[node];
   const job = peer?.health === 'alive' ? peer.standing?.jobs[name] : undefined;
   return job?.state === 'running' && job.provider !== 'waiting' ? node! : undefined;
 }

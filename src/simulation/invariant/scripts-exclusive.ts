@@ -6,6 +6,7 @@ import type { LocalPackageState } from '../../core/environment.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
+import { isRelayed } from '../../core/membership/moves/move.js';
 
 type JobState = LocalPackageState['state'];
 
@@ -27,8 +28,9 @@ function isExclusive({ packages }: Cluster, name: string): boolean {
 
 /** Returns the node from which the package is being relayed to this one, or undefined if there is no such move. */
 export function relaySource({ cluster, options, state }: Node, name: string): string | undefined {
-  const { node, giver } = state.membership.record.document?.placements[name] ?? {};
-  return node === options.node && giver?.relay !== undefined && !isExclusive(cluster, name) ? giver.node : undefined;
+  const placement = state.membership.record.document?.placements[name];
+  if (!isRelayed(placement) || isExclusive(cluster, name)) return undefined;
+  return placement.node === options.node ? placement.giver.node : undefined;
 }
 
 /**

@@ -32,6 +32,7 @@ import {
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { reachesMajority } from '../voters/reachable-voters.js';
+import { hasMoveInProgress } from '../moves/move.js';
 
 /** A node that could not reach a majority with the role waits for this many `nodeTimeout`s before it asks again. */
 const RETRY_TIMEOUTS = 300;
@@ -111,10 +112,11 @@ function isNothingInProgress({ env, state, now }: MembershipContext, election: C
   if (leasesEnd > now + maxLeaseExpiryMs(env, document)) return false;
   if (state.lease.end > now + leaseMs(env.cluster.timing) || election.withheld.length > 0) return false;
   if (Object.values(state.fencing.nodes).some(({ phase }) => phase !== 'done')) return false;
+  if (Object.values(placements).some(hasMoveInProgress)) return false;
   // A new coordinator would begin the wait for a silent node again.
   const isOnline = (node: string): boolean => state.peers[node]?.health === 'alive';
   return Object.values(placements).every(
-    ({ node, state: ordered, giver }) => giver === undefined && (node === null || ordered === 'halt' || isOnline(node)),
+    ({ node, state: ordered }) => node === null || ordered === 'halt' || isOnline(node),
   );
 }
 

@@ -25,11 +25,14 @@ import { needsFence } from '../fencing/fence.js';
 import { relayedMoves } from './relayed-move.js';
 import { otherNodeNames, type CoordinatorState, type MembershipContextWithoutActions } from '../state.js';
 import { findPackage, isListed } from '../../base/lookup.js';
+import { moveOf, hasMoveInProgress } from './move.js';
 
-interface Handover extends Required<Pick<Placement, 'epoch' | 'giver'>> {
+interface Handover {
   name: string;
+  epoch: StateVersion;
   /** Identifies the move by package and epoch, so that a later placement counts as a different move. */
   key: string;
+  source: string;
   receiver: string | null;
 }
 
@@ -40,9 +43,12 @@ const NONE: readonly Handover[] = [];
  * usually empty.
  */
 const handoversIn = memoizeByObject(({ placements }: ClusterState): readonly Handover[] => {
-  const found = Object.entries(placements).flatMap(([name, { node: receiver, epoch, giver }]) =>
-    giver === undefined || giver.relay !== undefined ? [] : { name, key: keyOf(name, epoch), receiver, epoch, giver },
-  );
+  const found = Object.entries(placements).flatMap(([name, placement]) => {
+    const move = moveOf(placement);
+    if (move.is !== 'prepared') return [];
+    const { node: receiver, epoch } = placement;
+    return { name, epoch, key: keyOf(name, epoch), source: move.source.node, receiver };
+  });
   return found.length === 0 ? NONE : found;
 });
 
@@ -93,8 +99,8 @@ export function commitVersionToReportToNode(
   const stopBefore = (epoch: StateVersion): void => {
     if (compareVersions(known, epoch) >= 0) known = { term: epoch.term, revision: epoch.revision - 1 };
   };
-  for (const { key, receiver, epoch, giver } of handovers(context)) {
-    if (node === giver.node && !isListed(election.prepared, key)) stopBefore(epoch);
+  for (const { key, receiver, epoch, source } of handovers(context)) {
+    if (node === source && !isListed(election.prepared, key)) stopBefore(epoch);
     if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);
   }
   // A node that was downgraded during a relayed move would take it for a prepared one, and start too early.
@@ -118,7 +124,7 @@ export function abandonHandover(
   until: StateVersion,
 ): void {
   const present = document.placements[name];
-  if (present?.giver === undefined || present.node === null || present.node === next.node) return;
+  if (!hasMoveInProgress(present) || present.node === null || present.node === next.node) return;
   if (!mayNewOwnerHaveStartedPackage(election, document, name))
     election.withheld.push({ node: present.node, epoch: present.epoch, until });
 }
@@ -132,9 +138,11 @@ export function mayNewOwnerHaveStartedPackage(
   document: ClusterState,
   name: string,
 ): boolean {
-  const { epoch, giver } = document.placements[name]!;
-  if (giver === undefined || giver.relay !== undefined) return true;
-  return epoch.term !== document.version.term || isListed(election.given, keyOf(name, epoch));
+  const placement = document.placements[name]!;
+  if (moveOf(placement).is !== 'prepared') return true;
+  const { epoch } = placement;
+  const isFromEarlierCoordinator = epoch.term !== document.version.term;
+  return isFromEarlierCoordinator || isListed(election.given, keyOf(name, epoch));
 }
 
 /**
@@ -164,13 +172,13 @@ export function advanceHandovers(
   const prepared: string[] = [];
   const given: string[] = [];
   const due: (string | null)[] = [];
-  for (const { name, key, receiver, epoch, giver } of present) {
+  for (const { name, key, receiver, epoch, source } of present) {
     if (compareVersions(election.committed, epoch) < 0) continue;
     if (hasStored(receiver, epoch) && !isListed(election.prepared, key)) {
       prepared.push(key);
-      due.push(giver.node);
+      due.push(source);
     }
-    if (!isListed(election.given, key) && hasReleased(name, giver.node)) {
+    if (!isListed(election.given, key) && hasReleased(name, source)) {
       given.push(key);
       due.push(receiver);
     }
@@ -191,10 +199,11 @@ export function placementRevertedToSourceNode(
   name: string,
   next: StateVersion,
 ): Placement | null {
-  const { epoch, giver } = document.placements[name]!;
-  if (giver === undefined || mayNewOwnerHaveStartedPackage(election, document, name)) return null;
-  const wasNotified = isListed(election.prepared, keyOf(name, epoch));
-  return { node: giver.node, epoch: wasNotified ? next : giver.epoch, state: 'run' };
+  const placement = document.placements[name]!;
+  const move = moveOf(placement);
+  if (move.is !== 'prepared' || mayNewOwnerHaveStartedPackage(election, document, name)) return null;
+  const wasNotified = isListed(election.prepared, keyOf(name, placement.epoch));
+  return { node: move.source.node, epoch: wasNotified ? next : move.source.epoch, state: 'run' };
 }
 
 /**
@@ -208,10 +217,9 @@ export function withoutFinishedHandovers(
 ): ClusterState | null {
   const placements = { ...document.placements };
   let isChanged = false;
-  for (const [name, { giver, ...placement }] of Object.entries(placements)) {
-    if (giver === undefined || placement.node === null || !isListed(election.given, keyOf(name, placement.epoch)))
-      continue;
-    if (!runs(name, placement.node)) continue;
+  for (const { name, key, receiver } of handoversIn(document)) {
+    if (receiver === null || !isListed(election.given, key) || !runs(name, receiver)) continue;
+    const { giver, ...placement } = placements[name]!;
     placements[name] = placement;
     isChanged = true;
   }

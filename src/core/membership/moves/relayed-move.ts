@@ -7,15 +7,10 @@ import type { Package } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { isLinkLocal } from '../../wire/ip.js';
-import type { ClusterState, MoveSource, Placement } from '../replication/cluster-state.js';
+import type { ClusterState } from '../replication/cluster-state.js';
 import { lastRelayPathFailure } from './relay-paths.js';
 import { otherNodeNames, type MembershipState } from '../state.js';
-
-export type RelayedPlacement = Placement & { node: string; giver: MoveSource };
-
-export function isRelayed(placement: Placement | undefined): placement is RelayedPlacement {
-  return placement?.giver?.relay !== undefined && placement.node !== null;
-}
+import { isRelayed, type RelayedPlacement } from './move.js';
 
 /** Lists the relayed moves by package name. The result is cached, because it is needed often and is usually empty. */
 export const relayedMoves = memoizeByObject(({ placements }: ClusterState): readonly [string, RelayedPlacement][] =>

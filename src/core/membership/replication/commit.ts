@@ -14,6 +14,7 @@ import {
 import { updateDurableRecord } from './durable.js';
 import { isQuorum, voterNames } from '../voters/quorum.js';
 import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from '../state.js';
+import { moveOf } from '../moves/move.js';
 
 /** Creates the next version of the cluster state. It is sent to all nodes while it is being stored locally. */
 export function appendClusterState(
@@ -60,8 +61,8 @@ export function advanceCommit({ state, now, out }: MembershipContext, election: 
   // Announce the commit immediately, because a package's new owner may start it only after learning of the commit. In a
   // prepared move (rule C7), the old owner is notified first instead, and the new one after the package is released.
   const placed = changedPlacements(election.before, document);
-  const isPrepared = ({ giver, epoch }: Placement): boolean =>
-    giver !== undefined && giver.relay === undefined && compareVersions(epoch, document.version) === 0;
+  const isPrepared = (placement: Placement): boolean =>
+    moveOf(placement).is === 'prepared' && compareVersions(placement.epoch, document.version) === 0;
   if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) election.roundWanted = true;
   const evidence = { version: formatStateVersion(document.version), ...differences(election.before, document, placed) };
   out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: election.cause, evidence } });

@@ -9,6 +9,7 @@ import { canFollowOrders, packageNetsDownOrUnknown, type Placements } from '../c
 import type { ClusterSnapshot } from '../state.js';
 import type { PlacementVerdict } from '../verdict.js';
 import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
+import { isRelayed, isRelayOrdered, drainingNodeOf } from '../../membership/moves/move.js';
 
 /**
  * Returns the longest time that drains can add to a move of these packages. A move first waits for a drain that is in
@@ -53,9 +54,9 @@ function mayDrainDespiteCheck(snapshot: ClusterSnapshot, candidate: Package, nod
 
 /** Rule M8: returns whether the package can move back to the node that is draining it, without waiting for the drain. */
 function mayMoveBack(snapshot: ClusterSnapshot, candidate: Package, to: string, cause: PlacementCause): boolean {
-  const { node, state, giver } = snapshot.document.placements[candidate.name]!;
-  if (state !== 'run' || giver?.node !== to || giver.drainMs === undefined) return false;
-  return [node!, to].every(snapshot.knowsDrainControl) && mayRelay(snapshot, candidate, to, cause) === true;
+  const placement = snapshot.document.placements[candidate.name]!;
+  if (placement.state !== 'run' || drainingNodeOf(placement) !== to) return false;
+  return [placement.node!, to].every(snapshot.knowsDrainControl) && mayRelay(snapshot, candidate, to, cause) === true;
 }
 
 /** Returns whether the node can go on serving the package for a while, as far as it does not depend on health checks. */
@@ -78,8 +79,9 @@ export function nextPlacementDuringRelay(
   candidate: Package,
   verdict: Exclude<PlacementVerdict, { to: 'as-is' }>,
 ): Placements[string] | null {
-  const { node, state, giver } = snapshot.document.placements[candidate.name]!;
-  if (giver?.relay !== 'run' || node === null) return null;
+  const placement = snapshot.document.placements[candidate.name]!;
+  if (!isRelayed(placement) || !isRelayOrdered(placement)) return null;
+  const { node, state, giver } = placement;
   if (verdict.to === 'rest') return { node, state: 'halt' };
   if (verdict.node === node && state === 'run') return null;
   // Rule M7: `sourceNodes` names the source node only once the destination node has released the package or lost its

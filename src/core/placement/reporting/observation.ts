@@ -5,12 +5,12 @@ import type { Package } from '../../../config/cluster.js';
 import type { LocalPackageState } from '../../environment.js';
 import { compareVersions, formatStateVersion, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../../membership/member.js';
-import { isRelayed } from '../../membership/moves/relayed-move.js';
 import { CUTOVER_LOCK_OWNER } from '../../request.js';
 import type { PackageStatus } from '../../status.js';
 import { failureInCurrentPlacement, findIncompleteStop, isDisabledByFailure } from '../policies/failed-programs.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext, Reports } from '../state.js';
 import type { PlacementVerdict } from '../verdict.js';
+import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';
 
 /** Returns the part of a snapshot that `observePackage` needs. Unlike a snapshot, its cost does not grow with the packages. */
 export function currentReports({ env, membership }: PlacementStageContext, document: ClusterState): Reports {
@@ -61,14 +61,14 @@ export function reportedPackageState({ nodes, document }: Reports, name: string)
   const placement = document.placements[name];
   const node = placement?.node ?? null;
   const epoch = placement === undefined ? null : formatStateVersion(placement.epoch);
-  const giver = placement?.giver;
+  const move = moveOf(placement);
   // The source node serves the package until a prepared move completes.
   if (
-    giver !== undefined &&
-    nodes[giver.node]?.health === 'alive' &&
-    nodes[giver.node]!.jobs[name]?.state === 'running'
+    move.is !== 'none' &&
+    nodes[move.source.node]?.health === 'alive' &&
+    nodes[move.source.node]!.jobs[name]?.state === 'running'
   )
-    return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
+    return { state: 'running', node: move.source.node, epoch: formatStateVersion(move.source.epoch) };
   if (isServedThroughRelay({ nodes, document }, name)) return { state: 'running', node, epoch };
   // This node's cluster state is out of date if the coordinator does not hear it.
   for (const other in nodes) {
@@ -101,7 +101,7 @@ function isServedThroughRelay({ nodes, document }: Reports, name: string): boole
   if (!isRelayed(placement) || placement.state !== 'run') return false;
   const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
   // In a move back, the destination node is still draining (rule M8).
-  const isDraining = placement.giver.drainMs !== undefined && stateOn(placement.node) === 'halting';
+  const isDraining = drainingNodeOf(placement) !== null && stateOn(placement.node) === 'halting';
   return stateOn(placement.giver.node) === 'halting' && (stateOn(placement.node) === 'starting' || isDraining);
 }
 

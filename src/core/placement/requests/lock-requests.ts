@@ -9,6 +9,7 @@ import { whyNodeIsUnavailable, packageNamesPlacedOn } from '../candidates/eligib
 import { dependencyGroup } from '../candidates/group.js';
 import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from '../candidates/locks.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
+import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.js';
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
 
@@ -62,10 +63,15 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
     const reason = whyNodeIsUnavailable(snapshot, node);
     return reason ? snapshot.wording.reason(reason) : [];
   });
-  const moving = Object.entries(placements).flatMap(([name, { node, state, giver }]) => {
+  const moving = Object.entries(placements).flatMap(([name, placement]) => {
+    const { node, state } = placement;
     const job = snapshot.nodes[node ?? '']?.jobs[name];
-    const rests = !giver && !job?.isBusy && (state === 'run' ? job?.state === 'running' : job?.state !== 'halting');
-    if (giver?.drainMs !== undefined) return `${name} is still draining its connections on ${giver.node}`;
+    const rests =
+      !hasMoveInProgress(placement) &&
+      !job?.isBusy &&
+      (state === 'run' ? job?.state === 'running' : job?.state !== 'halting');
+    const drainingNode = drainingNodeOf(placement);
+    if (drainingNode !== null) return `${name} is still draining its connections on ${drainingNode}`;
     return node === null || rests ? [] : `${name} is still starting or stopping on ${node}`;
   });
   const why = [...unable, ...moving, ...(orders.kept ? ['the previous maintenance has not ended yet'] : [])];

@@ -18,6 +18,7 @@ import { decidePlacements } from '../placement.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
 import { describeReasons } from '../../reporting/wording.js';
+import { drainingNodeOf } from '../../membership/moves/move.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is
@@ -372,7 +373,7 @@ function move(
   // The request may have been resent to a new coordinator after the previous one already began or completed the move.
   const before = task.at[name];
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
-    if (endDrain && placements[name]!.giver?.drainMs !== undefined && isRunningOnNode(snapshot, name, here))
+    if (endDrain && drainingNodeOf(placements[name]) !== null && isRunningOnNode(snapshot, name, here))
       return { plan: { orders, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
     if (isRunningOnNode(snapshot, name, here)) {
       const done = `${name} is ${to === here ? 'already' : 'now'} running on ${here}`;

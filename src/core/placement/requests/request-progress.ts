@@ -2,6 +2,7 @@
 import { isRunningOnNode } from './request-planning.js';
 import { decidePlacements } from '../placement.js';
 import type { ClusterSnapshot, OperatorRequestTask } from '../state.js';
+import { drainingNodeOf } from '../../membership/moves/move.js';
 
 /** Describes each condition of the request that is not met yet. The list is empty once the request is complete. */
 export function unmetRequestConditions(
@@ -70,8 +71,8 @@ function notArrivedYet(snapshot: ClusterSnapshot, targets: OperatorRequestTask['
 }
 
 function stillDraining({ document }: ClusterSnapshot, name: string): string[] {
-  const giver = document.placements[name]?.giver;
-  return giver?.drainMs === undefined ? [] : [`${name} is still draining its connections on ${giver.node}`];
+  const node = drainingNodeOf(document.placements[name]);
+  return node === null ? [] : [`${name} is still draining its connections on ${node}`];
 }
 
 function isVoting({ document: { voters } }: ClusterSnapshot, node: string): boolean {

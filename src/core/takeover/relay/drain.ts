@@ -11,6 +11,7 @@ import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { routableAddressesOfPackage } from '../floating/floating-address.js';
 import { packageOfRelayId, relayId, type OutgoingRelay, type RelayState } from './state.js';
+import { hasMoveInProgress } from '../../membership/moves/move.js';
 
 const COUNT_INTERVAL_MIN_MS: Ms = 250;
 const COUNT_INTERVAL_MAX_MS: Ms = 2000;
@@ -104,7 +105,7 @@ export function drainStatuses(
   const remaining = (endsAt: Ms): Ms => Math.max(0, Math.round(endsAt - now));
   for (const [name, { epoch, endsAt, ...progress }] of Object.entries(relays?.drains ?? {})) {
     const placement = document?.placements[name];
-    if (placement?.giver !== undefined && compareVersions(placement.epoch, epoch) === 0)
+    if (hasMoveInProgress(placement) && compareVersions(placement.epoch, epoch) === 0)
       found[name] = { node: placement.giver.node, ...progress, remainingMs: remaining(endsAt) };
   }
   for (const [name, { step, connections, since, drainMs = 0, uncovered }] of Object.entries(relays?.outgoing ?? {}))

@@ -1,8 +1,8 @@
 /** Determines how a relayed move changes what the membership stage allows this node to serve. */
 import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
-import { isRelayed } from '../../membership/moves/relayed-move.js';
 import type { TakeoverContext } from '../context.js';
 import { isBeforeSwitch } from './state.js';
+import { isRelayed, hasMoveInProgress } from '../../membership/moves/move.js';
 
 /**
  * Returns the epoch under which this node may run the package if it has a lease, or null if it may not.
@@ -18,7 +18,7 @@ export function servableEpochDuringRelay(context: TakeoverContext, name: string)
   if (outgoing !== undefined && (granted === null || compareVersions(granted, outgoing.epoch) < 0))
     return isBeforeSwitch(outgoing) ? env.jobs[name]!.epoch : null;
   const placement = servingPermission.document?.placements[name];
-  if (granted === null || placement?.giver === undefined || placement.node !== env.self.name) return granted;
+  if (granted === null || !hasMoveInProgress(placement) || placement.node !== env.self.name) return granted;
   const incoming = state.relays?.incoming[name];
   if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0)
     return isRelayed(placement) ? null : granted;

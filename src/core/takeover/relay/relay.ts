@@ -24,6 +24,7 @@ import {
   type OutgoingRelay,
   type RelayState,
 } from './state.js';
+import { hasMoveInProgress } from '../../membership/moves/move.js';
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {
@@ -110,7 +111,7 @@ function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
   for (const [name, relay] of Object.entries(relays.incoming)) {
     const placement = placements[name];
     if (reverses(placement, relay) && placement!.node === relay.peer && isReturningSegments(context, name)) continue;
-    const isOver = placement?.giver === undefined || compareVersions(placement.epoch, relay.epoch) !== 0;
+    const isOver = !hasMoveInProgress(placement) || compareVersions(placement.epoch, relay.epoch) !== 0;
     if (isOver) delete relays.incoming[name];
     if (relay.drainMs === undefined || !(isOver || relay.peerStep === 'released')) continue;
     delete relay.drainMs;

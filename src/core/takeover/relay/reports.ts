@@ -2,7 +2,7 @@
 import type { Ms } from '../../input.js';
 import { packageIndex } from '../../base/lookup.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
-import { isRelayed, relayedMoves, type RelayedPlacement } from '../../membership/moves/relayed-move.js';
+import { relayedMoves } from '../../membership/moves/relayed-move.js';
 import { otherNodeNames } from '../../membership/state.js';
 import { PART_KIND } from '../../wire/part.js';
 import {
@@ -24,6 +24,7 @@ import { isReturningSegments } from './reversal.js';
 import { mayHoldAddresses, silenceTimeoutMs } from './source.js';
 import { initialRelayState, isBeforeSwitch, relayId, type IncomingRelay, type RelayState } from './state.js';
 import { mayAcceptThroughRelay, possibleRules } from './written-rules.js';
+import { isRelayed, type RelayedPlacement } from '../../membership/moves/move.js';
 
 /** For how many heartbeat intervals the result of a drain is repeated. */
 const RESULT_HEARTBEATS = 2;

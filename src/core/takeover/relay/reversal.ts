@@ -6,9 +6,9 @@
  *   old node   forwarding and draining ──"draining"──▲            └──"switched"──▶ holds the addresses, returning
  */
 import { compareVersions, type Placement } from '../../membership/replication/cluster-state.js';
-import { isRelayed } from '../../membership/moves/relayed-move.js';
 import type { TakeoverContext } from '../context.js';
 import type { IncomingRelay, OutgoingRelay } from './state.js';
+import { isRelayed } from '../../membership/moves/move.js';
 
 /** Returns whether the placement moves the package back to the node from which it came in the move `earlier`. */
 export function reverses(placement: Placement | undefined, earlier: OutgoingRelay | IncomingRelay): boolean {

@@ -11,7 +11,6 @@
  */
 import type { Cause } from '../../reporting/cause.js';
 import { compareVersions } from '../../membership/replication/cluster-state.js';
-import type { RelayedPlacement } from '../../membership/moves/relayed-move.js';
 import type { Ms } from '../../input.js';
 import { findPackage } from '../../base/lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
@@ -29,6 +28,7 @@ import { askAboutConnections, runDrainHook } from './drain.js';
 import { isStepInEffect } from './gate-rules.js';
 import { isComingBack, isReturningSegments } from './reversal.js';
 import { hasSourceSwitched, isBeforeSwitch, isDraining, type OutgoingRelay, type RelayState } from './state.js';
+import { type RelayedPlacement, hasMoveInProgress, isRelayOrdered } from '../../membership/moves/move.js';
 
 /** How long a stopping daemon keeps forwarding. It covers two rounds of announcements. */
 export const FORWARDING_AT_STOP_MS: Ms = 300;
@@ -52,7 +52,7 @@ export function offerIfDue(context: TakeoverContext, relays: RelayState, name: s
   const { node: peer, epoch, giver } = move;
   const job = env.jobs[name]!;
   if (name in relays.outgoing || job.state !== 'running' || compareVersions(job.epoch!, giver.epoch) !== 0) return;
-  if (giver.relay !== 'run' || name in servingPermission.may || !servingPermission.isCommitted(epoch)) return;
+  if (!isRelayOrdered(move) || name in servingPermission.may || !servingPermission.isCommitted(epoch)) return;
   relays.outgoing[name] = {
     epoch,
     peer,
@@ -77,7 +77,7 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
   const awaitsSwitch = isReversed && isDraining(relay) && !hasSourceSwitched(context.state.relays!.incoming[name]);
   if (granted !== undefined && compareVersions(granted, relay.epoch) > 0 && !awaitsSwitch) {
     // The package has returned. Its addresses and programs are still here, so it resumes without stopping first.
-    if (job.relay === 'outgoing' && (isReversed || servingPermission.document?.placements[name]?.giver === undefined))
+    if (job.relay === 'outgoing' && (isReversed || !hasMoveInProgress(servingPermission.document?.placements[name])))
       setJobState(context, name, 'suspended', 'resumed');
     logEnding(context, name, relay);
     return false;
@@ -111,10 +111,10 @@ function whyNodeCannotContinue(context: TakeoverContext, { isRefused }: Outgoing
 /** Returns why the relay must end early although this node could continue it, or null if it goes on. */
 function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: OutgoingRelay): string | null {
   const placement = context.servingPermission.document?.placements[name];
-  const isSameMove = placement?.giver !== undefined && compareVersions(placement.epoch, relay.epoch) === 0;
-  const isOrdered = isSameMove && placement.giver!.relay === 'run';
+  const isSameMove = hasMoveInProgress(placement) && compareVersions(placement.epoch, relay.epoch) === 0;
+  const isOrdered = isSameMove && isRelayOrdered(placement);
   const isReturning =
-    (isPlacedHere(context, name) && placement!.giver === undefined) || isComingBack(context, name, relay);
+    (isPlacedHere(context, name) && !hasMoveInProgress(placement)) || isComingBack(context, name, relay);
   if (!isOrdered && !isReturning)
     return isSameMove && placement.state === 'run' ? 'an operator ended the drain' : 'the move was canceled';
   const harm = relay.drainMs === undefined ? null : whyDrainHarmsClients(context, name, relay);
