@@ -77,9 +77,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a package fails over as soon as its active node stops responding, even if that node still has a lease',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: '  return now >= lostWithLeasesExpiredAt(env, state, election, node);',
-        replace: '  return now >= nodeLostAt(env, state, election, node);',
+        file: 'src/core/membership/moves/release.ts',
+        find: 'now >= lostWithLeasesExpiredAt(',
+        replace: 'now >= nodeLostAt(',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -338,9 +338,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'a planned move that was interrupted continues without waiting for the source node',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: 'node === node && present.giver === undefined)',
-        replace: 'node === node)',
+        file: 'src/core/membership/moves/transitions.ts',
+        find: '  if (kept !== null) return kept;',
+        replace: '  if (present.node === wanted.node) return kept ?? place(transition);',
       },
       {
         file: 'src/core/placement/placement.ts',

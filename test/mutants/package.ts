@@ -21,7 +21,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package starts on another node as soon as the active node is told to stop it',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
+        file: 'src/core/membership/moves/release.ts',
         find: "if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name))",
         replace: "if (ordered === 'halt')",
       },
@@ -35,7 +35,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'the coordinator ignores that a node has released a package, and waits for its lease to expire',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
+        file: 'src/core/membership/moves/release.ts',
         find: 'return hasStoredCommittedState(election, node) && !isListed(election.answered',
         replace: 'return false && !isListed(election.answered',
       },
@@ -49,10 +49,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package keeps its epoch when it moves to another node',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: '    return { node, epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };',
-        replace:
-          '    return { node, epoch: present.epoch, state: ordered, giver: { ...giver, epoch: present.epoch } };',
+        file: 'src/core/membership/moves/transitions.ts',
+        find: "node: wanted.node, epoch, state: 'run', giver:",
+        replace: "node: wanted.node, epoch: present.epoch, state: 'run', giver:",
       },
     ],
     caughtBy: ['S4'],
@@ -97,9 +96,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package never fails over from an offline node',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: '  return now >= lostWithLeasesExpiredAt(env, state, election, node);',
-        replace: '  return now < 0 * lostWithLeasesExpiredAt(env, state, election, node);',
+        file: 'src/core/membership/moves/release.ts',
+        find: 'now >= lostWithLeasesExpiredAt(',
+        replace: 'now < 0 * lostWithLeasesExpiredAt(',
       },
     ],
     caughtBy: ['L1'],

@@ -103,9 +103,14 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     plants: 'a relayed package returns to its source node while the destination node may still have a lease (rule M7)',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: '  return isPackageReleasedByNode(context, election, name, node, state);\n}',
-        replace: '  return true;\n}',
+        file: 'src/core/membership/moves/transitions.ts',
+        find: 'isReleasedByPlacedNode(context, election, name, present)',
+        replace: 'true',
+      },
+      {
+        file: 'src/core/membership/moves/move-view.ts',
+        find: 'isReleasedByPlacedNode({ env, state, now }, election, name, placement)',
+        replace: 'true',
       },
     ],
     caughtBy: ['S1', 'S11'],

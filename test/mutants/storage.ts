@@ -7,8 +7,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'an exclusive package fails over as soon as the lease of its active node expires',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
-        find: ' || mayUseStorage(context, election, node, name)',
+        file: 'src/core/membership/moves/release.ts',
+        find: "  if (mayUseStorage(context, election, node, name)) return 'storage-cut';\n",
         replace: '',
       },
     ],
@@ -21,7 +21,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node that has announced its shutdown is assumed to have released its storage',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
+        file: 'src/core/membership/moves/release.ts',
         find: '|| isCutOffFromStorage(state, node))',
         replace: "|| isCutOffFromStorage(state, node) || state.peers[node]?.health === 'left')",
       },

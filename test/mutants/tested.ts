@@ -52,7 +52,7 @@ export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
     plants: 'a sole voter adds a voter before the kernel has confirmed that its gate follows a lease again',
     edits: [
       {
-        file: 'src/core/membership/moves/proposal.ts',
+        file: 'src/core/membership/replication/changeable.ts',
         find: "  if (state.unleased === 'ending') return null;\n",
         replace: '',
       },
