@@ -83,8 +83,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/lease.ts',
-        find: '  return end > now ? end : null;',
-        replace: '  return end > 0 ? Math.max(end, now + 500) : null;',
+        find: '  if (end > now) return end;',
+        replace: '  if (end > 0) return Math.max(end, now + 500);',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],

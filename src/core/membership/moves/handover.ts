@@ -77,15 +77,6 @@ export function canPrepareHandover({ env, state }: MembershipContextWithoutActio
   });
 }
 
-/** Returns what a placement orders one node to do with the package, or null if it does not concern that node. */
-export function desiredPackageStateOnNode(
-  placement: Placement | undefined,
-  node: string,
-): Pick<Placement, 'epoch' | 'state'> | null {
-  if (placement?.giver?.node === node) return { epoch: placement.giver.epoch, state: 'halt' };
-  return placement?.node === node ? placement : null;
-}
-
 /**
  * Returns the newest version that the coordinator may report as committed to that node. During a package move, this
  * holds each node back until it is its turn to act.

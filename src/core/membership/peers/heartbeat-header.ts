@@ -19,6 +19,7 @@ import {
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
+import { epochForNode } from '../moves/order.js';
 
 /**
  * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on
@@ -142,9 +143,8 @@ function withOmittedEpochs(header: HeartbeatHeader, node: string, document: Clus
   for (const name in header.jobs) {
     const job = header.jobs[name]!;
     if (job.epoch !== null || (job.state === 'halted' && !job.failure)) continue;
-    const placement = document?.placements[name];
-    const epoch = [placement, placement?.giver].find((one) => one?.node === node)?.epoch;
-    if (epoch !== undefined && compareVersions(epoch, header.version) <= 0) job.epoch = epoch;
+    const epoch = epochForNode(document?.placements[name], node);
+    if (epoch !== null && compareVersions(epoch, header.version) <= 0) job.epoch = epoch;
   }
   return header;
 }

@@ -11,6 +11,7 @@ import {
 } from '../program/stack.js';
 import { servableEpochDuringRelay } from '../relay/permission.js';
 import type { PeerRelease } from '../../membership/fencing/exclusive.js';
+import { orderForNode, type NodeOrder } from '../../membership/moves/order.js';
 
 /** Returns whether the lease is valid. It is the first thing checked on every input. */
 export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {
@@ -87,7 +88,11 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   );
 }
 
-export function isPlacedHere({ env, servingPermission }: TakeoverContext, name: string): boolean {
-  const placement = servingPermission.document?.placements[name];
-  return placement?.state === 'run' && placement.node === env.self.name;
+/** Returns what the cluster state orders this node to do with the package. */
+export function orderForThisNode({ env, servingPermission }: TakeoverContext, name: string): NodeOrder {
+  return orderForNode(servingPermission.document?.placements[name], env.self.name);
+}
+
+export function isPlacedHere(context: TakeoverContext, name: string): boolean {
+  return orderForThisNode(context, name) === 'run';
 }

@@ -9,6 +9,7 @@ import { compareVersions, type Placement } from '../../membership/replication/cl
 import type { TakeoverContext } from '../context.js';
 import type { IncomingRelay, OutgoingRelay } from './state.js';
 import { isRelayed } from '../../membership/moves/move.js';
+import { orderForNode } from '../../membership/moves/order.js';
 
 /** Returns whether the placement moves the package back to the node from which it came in the move `earlier`. */
 export function reverses(placement: Placement | undefined, earlier: OutgoingRelay | IncomingRelay): boolean {
@@ -18,7 +19,7 @@ export function reverses(placement: Placement | undefined, earlier: OutgoingRela
 /** Returns whether the package is on its way back to this node, which is the source node of `relay`. */
 export function isComingBack({ env, servingPermission }: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
   const placement = servingPermission.document?.placements[name];
-  return reverses(placement, relay) && placement!.node === env.self.name && placement!.state === 'run';
+  return reverses(placement, relay) && orderForNode(placement, env.self.name) === 'run';
 }
 
 /** Returns whether this node must still send the segments of other connections to a node that is draining them. */
