@@ -30,6 +30,14 @@ export interface CauseTraits {
   accepts?: 'healthy' | 'banned';
   /** If no node is healthy, they are retried in turn. By preference, two that always fail would keep a third from being tried. */
   isRetriedInTurn?: true;
+  /** The package's own node also has a turn, even if the package may not fail over. */
+  isRetriedInPlace?: true;
+  /** The fault may be about to reach the other nodes too, so a destination must first show that it is spared. */
+  sharedFault?: 'network' | 'check';
+  /** The alarm that is raised if no other node is better. */
+  nowhereAlarm?: 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go';
+  /** The daemon of the package's node is about to exit. */
+  isNodeStopping?: true;
   /** The move leaves a working node, and can therefore take its time. */
   isRelayed?: true;
   /** The move is undone if clients cannot reach the package afterwards. */
@@ -59,7 +67,7 @@ export const PLACEMENT_CAUSES = {
     order: 'node-halt',
   },
   'node-removed': { kind: 'planned', isMove: true, isCommand: true, mustLeave: true },
-  'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop' },
+  'node-leaving': { kind: 'planned', isMove: true, isNodeStopping: true, isRelayed: true, order: 'stop' },
   'node-left': { kind: 'planned', isMove: true, damping: 'limit' },
   failback: { kind: 'planned', isMove: true, damping: 'count', isRelayed: true, isReversible: true, order: 'failback' },
   /** The package's node loses frames on a client network, and another node does not. */
@@ -78,13 +86,33 @@ export const PLACEMENT_CAUSES = {
   'no-answer': { kind: 'failure', isMove: true, damping: 'node' },
   /** The node sends heartbeats, but cannot write to its disk, which ends its lease. */
   'cannot-store': { kind: 'failure', isMove: true, damping: 'node' },
-  'net-down': { kind: 'failure', isMove: true, damping: 'node' },
+  'net-down': {
+    kind: 'failure',
+    isMove: true,
+    damping: 'node',
+    sharedFault: 'network',
+    nowhereAlarm: 'net-down-nowhere-to-go',
+  },
   /** The package's node keeps losing its lease. That is still better than a node on which the package has failed. */
   'loses-lease': { kind: 'failure', isMove: true, damping: 'service', accepts: 'healthy' },
   /** One of the package's health checks fails on its node and passes on another. */
-  'check-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
+  'check-failed': {
+    kind: 'failure',
+    isMove: true,
+    damping: 'service',
+    accepts: 'banned',
+    sharedFault: 'check',
+    nowhereAlarm: 'check-failed-nowhere-to-go',
+  },
   /** One of the package's programs failed to start, stop or keep running on its node. */
-  'program-failed': { kind: 'failure', isMove: true, damping: 'service', mustLeave: true, isRetriedInTurn: true },
+  'program-failed': {
+    kind: 'failure',
+    isMove: true,
+    damping: 'service',
+    mustLeave: true,
+    isRetriedInTurn: true,
+    isRetriedInPlace: true,
+  },
   'not-started': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned', isRetriedInTurn: true },
   /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
   'probe-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },

@@ -4,10 +4,9 @@
  * `node`, stops it (`rest`), or changes nothing (`as-is`).
  *
  * After the loss of a node, the package goes to the best healthy node among its others. `chooseBestNode` prefers a node
- * that passes its readiness tests and loses no frames, and then follows the configured priorities or order. The rest of
- * this file applies if no healthy node is left, or if repeated failovers must be slowed down.
+ * that passes its readiness tests and loses no frames, and then follows the configured priorities or order. If no healthy
+ * node is left, the traits of the cause (`PLACEMENT_CAUSES`) say whether a worse node is better than staying.
  */
-import type { PlacementAlarm } from '../../reporting/alarm.js';
 import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, packageNets, packageNetsDownOrUnknown } from '../candidates/eligibility.js';
 import {
@@ -17,7 +16,7 @@ import {
   passedChecksSinceFailure,
   unmetRequiredCheck,
 } from '../candidates/check-results.js';
-import { chooseBestNode, progressivelyRelaxedSnapshots } from '../candidates/choice.js';
+import { chooseBestNode, snapshotIgnoringNodeBans, snapshotWithRelaxedEligibility } from '../candidates/choice.js';
 import { explainFailoverDelay } from './damping.js';
 import { isProgram } from '../programs.js';
 import {
@@ -27,78 +26,154 @@ import {
   type PackagePlacementInputs,
   type PlacementVerdict,
 } from '../verdict.js';
-import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
+import { causeTraits, type PlacementCause, type CauseTraits } from '../../reporting/placement-causes.js';
+import type { ClusterSnapshot } from '../state.js';
+
+/** Why a package should leave its node, and what follows from that. */
+interface Departure {
+  from: string;
+  cause: PlacementCause;
+  why: Reason[];
+  traits: CauseTraits;
+  /** The cause is a health check without which the package must not run. */
+  failsRequiredCheck: boolean;
+}
+
+/** The chosen node, or null if there is none, and the reasons against the others. */
+type Choice = ReturnType<typeof chooseBestNode>;
 
 /**
- * Returns the verdict for a package that should leave `node`. It stays or is stopped if it cannot or may not go
+ * Returns the verdict for a package that should leave the node `from`. It stays or is stopped if it cannot or may not go
  * elsewhere yet.
  */
 export function decidePackageMoveOffNode(
   inputs: PackagePlacementInputs,
-  node: string,
+  from: string,
   cause: PlacementCause,
   why: Reason[],
 ): PlacementVerdict {
   const { snapshot, candidate, allowed } = inputs;
-  const failsRequired = cause === 'check-failed' && unmetRequiredCheck(snapshot, candidate, node) !== null;
-  // Rule X3: an exclusive package must stop on a node that is leaving, so that the node can still report that the
-  // storage is released.
-  const must =
-    causeTraits(cause).mustLeave || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
-  const stayOr = (more: Reason[], alarm?: PlacementAlarm): PlacementVerdict => ({
-    ...(must ? { to: 'rest' } : stayOnNode(inputs, node, cause)),
-    cause,
-    why: [...why, ...more],
-    ...(alarm === undefined ? {} : { alarm }),
-  });
-  if (!isPackageEnabled(inputs)) return stayOr([{ code: 'disabled' }]);
+  const traits = causeTraits(cause);
+  const failsRequiredCheck = traits.sharedFault === 'check' && unmetRequiredCheck(snapshot, candidate, from) !== null;
+  const departure: Departure = { from, cause, why, traits, failsRequiredCheck };
+
+  if (!isPackageEnabled(inputs)) return stayOrStop(inputs, departure, [{ code: 'disabled' }]);
   const mayMove = canMoveAutomatically(inputs);
-  if (!mayMove && cause !== 'program-failed') return stayOr([{ code: 'no-failover', failover: candidate.failover }]);
-  const others = mayMove ? allowed.filter((it) => it !== node) : [];
-  const steady = others.filter(
-    (it) => isSteadyFor(inputs, cause, node, it) || (failsRequired && isBetterThanStopping(inputs, it)),
-  );
-  const chosen = destination(inputs, node, cause, steady, failsRequired);
+  if (!mayMove && !traits.isRetriedInPlace)
+    return stayOrStop(inputs, departure, [{ code: 'no-failover', failover: candidate.failover }]);
+
+  const others = mayMove ? allowed.filter((node) => node !== from) : [];
+  const spared = others.filter((node) => isSparedByFault(inputs, departure, node));
+  const chosen = chooseDestination(inputs, departure, spared);
   if (chosen.node === null) {
-    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => whyUnsteady(inputs, cause, it));
-    const nobody: Reason[] = others.length === 0 ? [{ code: 'no-other-node' }] : [...chosen.why, ...unsteady];
-    return stayOr(nobody, cause === 'net-down' || cause === 'check-failed' ? `${cause}-nowhere-to-go` : undefined);
+    const doubts = others.filter((node) => !spared.includes(node)).map((node) => whyNotSpared(inputs, departure, node));
+    const obstacles: Reason[] = others.length === 0 ? [{ code: 'no-other-node' }] : [...chosen.why, ...doubts];
+    const verdict = stayOrStop(inputs, departure, obstacles);
+    return traits.nowhereAlarm ? { ...verdict, alarm: traits.nowhereAlarm } : verdict;
   }
-  // Skip the failover back-off if a move is being canceled, because returning the package to the node that still serves
-  // it is not a failover.
-  const delay = snapshot.sourceNodes[candidate.name] ? null : explainFailoverDelay(inputs, cause, chosen.node);
-  if (delay !== null) return { ...stayOr([]), ...delay };
-  if (chosen.node === node && !hasHalted(inputs, node)) return stayOr([]);
+
+  // A back-off delays repeated failovers. Returning a package to the node that still serves it is not a failover.
+  const cancelsMove = Boolean(snapshot.sourceNodes[candidate.name]);
+  const delay = cancelsMove ? null : explainFailoverDelay(inputs, cause, chosen.node);
+  if (delay !== null) return { ...stayOrStop(inputs, departure, []), ...delay };
+  if (chosen.node === from && !hasHalted(inputs, from)) return stayOrStop(inputs, departure, []);
   return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
 }
 
-/** Returns the best of `nodes`, relaxing the requirements step by step as long as the result is better than staying. */
-function destination(
-  inputs: PackagePlacementInputs,
-  node: string,
-  cause: PlacementCause,
-  nodes: readonly string[],
-  failsRequired: boolean,
-): ReturnType<typeof chooseBestNode> {
+/** Returns the verdict for a package that goes nowhere now. */
+function stayOrStop(
+  { snapshot, candidate }: PackagePlacementInputs,
+  departure: Departure,
+  obstacles: Reason[],
+): PlacementVerdict {
+  const { from, cause, traits, failsRequiredCheck } = departure;
+  const why = [...departure.why, ...obstacles];
+  if (traits.mustLeave || failsRequiredCheck) return { to: 'rest', cause, why };
+  // Rule X3: a package with shared storage must stop while its node can still report that the storage is released.
+  if (traits.isNodeStopping) return { to: candidate.exclusive ? 'rest' : 'as-is', cause, why };
+  if (snapshot.nodes[from]?.health !== 'alive') return { to: 'as-is', cause, why };
+  // The package can still run on its node. Naming that node cancels a stop that began as part of a move.
+  return { to: 'node', node: from, cause, why };
+}
+
+/**
+ * Returns whether the node is reliably better than the package's own. A fault that affects all nodes does not reach them
+ * at the same moment, so a package must not move to a node that only seems better.
+ */
+function isSparedByFault(inputs: PackagePlacementInputs, departure: Departure, node: string): boolean {
   const { snapshot, candidate } = inputs;
-  const healthy = chooseBestNode(inputs, nodes);
-  const { accepts, isRetriedInTurn } = causeTraits(cause);
-  if (healthy.node !== null || accepts === 'healthy') return healthy;
-  // Accept a node on which the package has failed before and then, if the cause allows it, an unhealthy one.
-  const [, withBannedNodes, withUnhealthyNodes] = progressivelyRelaxedSnapshots(snapshot);
-  const views = accepts === 'banned' && !failsRequired ? [withBannedNodes!] : [withBannedNodes!, withUnhealthyNodes!];
-  if (isRetriedInTurn) {
-    const at = candidate.nodes.indexOf(node) + 1;
-    const inTurn = [...candidate.nodes.slice(at), ...candidate.nodes.slice(0, at)].filter(
-      (it) => nodes.includes(it) || (it === node && cause === 'program-failed'),
-    );
-    const [next = null] = views.flatMap((view) =>
-      inTurn.filter((it) => findBlocker({ ...inputs, snapshot: view }, it) === null),
-    );
-    return { node: next, why: healthy.why };
+  switch (departure.traits.sharedFault ?? 'none') {
+    case 'none':
+      return true;
+    case 'network':
+      return hasStableNets(snapshot, candidate, node);
+    case 'check':
+      if (passedChecksSinceFailure(snapshot, candidate, node, departure.from)) return true;
+      return departure.failsRequiredCheck && isBetterThanStopping(inputs, node);
   }
-  const choices = views.map((view) => chooseBestNode({ ...inputs, snapshot: view }, nodes));
-  return choices.find((choice) => choice.node !== null) ?? choices.at(-1)!;
+}
+
+/**
+ * Returns whether a package that a required check stops may go to `node` without a new pass there. Addresses lose nothing
+ * if that node is about to fail too, but programs, storage and the clients of a former leader could.
+ */
+function isBetterThanStopping({ snapshot, candidate }: PackagePlacementInputs, node: string): boolean {
+  const isMoveCostly = candidate.exclusive || candidate.resources.some(isProgram) || hasLeaderCheck(candidate);
+  // A node that fails an optional check will not report a new pass, so there is nothing to wait for.
+  if (isMoveCostly) return failsOnlyOptionalChecks(snapshot, candidate, node);
+  return unmetRequiredCheck(snapshot, candidate, node) === null;
+}
+
+function whyNotSpared({ snapshot, candidate }: PackagePlacementInputs, { traits }: Departure, node: string): Reason {
+  const health = snapshot.nodes[node]?.health ?? 'unheard';
+  if (health !== 'alive') return { code: 'node-health', node, health };
+  if (traits.sharedFault === 'check')
+    return findCheckFailure(snapshot, candidate, node) ?? { code: 'checks-pending', node };
+  const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
+  if (down.length > 0) return { code: 'net-down', node, nets: down };
+  return { code: 'net-unsteady', node, nets: packageNets(snapshot, candidate) };
+}
+
+/** Returns the best of `nodes`, relaxing the requirements step by step as long as the result is better than staying. */
+function chooseDestination(inputs: PackagePlacementInputs, departure: Departure, nodes: readonly string[]): Choice {
+  let choice = chooseBestNode(inputs, nodes);
+  if (choice.node !== null) return choice;
+  for (const snapshot of relaxedSnapshots(inputs.snapshot, departure)) {
+    const relaxed = { ...inputs, snapshot };
+    if (departure.traits.isRetriedInTurn) choice = { node: nextNodeInTurn(relaxed, departure, nodes), why: choice.why };
+    else choice = chooseBestNode(relaxed, nodes);
+    if (choice.node !== null) break;
+  }
+  return choice;
+}
+
+/**
+ * Returns views of the cluster that overlook ever more faults of a destination: first that the package has failed there
+ * before (a ban), and then that the node is unhealthy.
+ */
+function relaxedSnapshots(snapshot: ClusterSnapshot, { traits, failsRequiredCheck }: Departure): ClusterSnapshot[] {
+  const worstAccepted = failsRequiredCheck ? 'unhealthy' : (traits.accepts ?? 'unhealthy');
+  switch (worstAccepted) {
+    case 'healthy':
+      return [];
+    case 'banned':
+      return [snapshotIgnoringNodeBans(snapshot)];
+    case 'unhealthy':
+      return [snapshotIgnoringNodeBans(snapshot), snapshotWithRelaxedEligibility(snapshot)];
+  }
+}
+
+/** Goes round the package's list of nodes, so that two preferred nodes that always fail do not keep a third from being tried. */
+function nextNodeInTurn(
+  inputs: PackagePlacementInputs,
+  { from, traits }: Departure,
+  others: readonly string[],
+): string | null {
+  const listed = inputs.candidate.nodes;
+  const next = listed.indexOf(from) + 1;
+  const inTurn = [...listed.slice(next), ...listed.slice(0, next)];
+  const eligible = traits.isRetriedInPlace ? [...others, from] : others;
+  return inTurn.find((node) => eligible.includes(node) && findBlocker(inputs, node) === null) ?? null;
 }
 
 /**
@@ -107,47 +182,4 @@ function destination(
  */
 function hasHalted({ snapshot, placements, candidate: { name } }: PackagePlacementInputs, node: string): boolean {
   return placements[name]!.state === 'halt' && snapshot.nodes[node]!.jobs[name]?.held === false;
-}
-
-/**
- * Returns whether `to` is reliably better than `from`. A fault that affects all nodes does not reach them at the same
- * moment, so a package must not move to a node that only seems better.
- */
-function isSteadyFor(
-  { snapshot, candidate }: PackagePlacementInputs,
-  cause: PlacementCause,
-  from: string,
-  to: string,
-): boolean {
-  if (cause === 'net-down') return hasStableNets(snapshot, candidate, to);
-  return cause !== 'check-failed' || passedChecksSinceFailure(snapshot, candidate, to, from);
-}
-
-/**
- * Returns whether a package that a required check stops may go to `node` without a new pass there. Addresses lose nothing
- * if that node is about to fail too, but programs, storage and the clients of a former leader could.
- */
-function isBetterThanStopping({ snapshot, candidate }: PackagePlacementInputs, node: string): boolean {
-  if (candidate.exclusive || candidate.resources.some(isProgram) || hasLeaderCheck(candidate))
-    return failsOnlyOptionalChecks(snapshot, candidate, node);
-  return unmetRequiredCheck(snapshot, candidate, node) === null;
-}
-
-function whyUnsteady({ snapshot, candidate }: PackagePlacementInputs, cause: PlacementCause, node: string): Reason {
-  const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
-  const health = snapshot.nodes[node]?.health ?? 'unheard';
-  if (health !== 'alive') return { code: 'node-health', node, health };
-  if (cause === 'check-failed') return findCheckFailure(snapshot, candidate, node) ?? { code: 'checks-pending', node };
-  if (down.length > 0) return { code: 'net-down', node, nets: down };
-  return { code: 'net-unsteady', node, nets: packageNets(snapshot, candidate) };
-}
-
-/** Cancels a halt that began as part of a move, if the package can still run on its node. */
-function stayOnNode(
-  { snapshot }: PackagePlacementInputs,
-  node: string,
-  cause: PlacementCause,
-): { to: 'node'; node: string } | { to: 'as-is' } {
-  const isThere = snapshot.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
-  return isThere ? { to: 'node', node } : { to: 'as-is' };
 }
