@@ -45,7 +45,7 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'let-go-before-halt',
     plants: 'a node reports a package as released once its addresses are removed, even if its programs still run',
-    edits: edit('floating/job', 'hasAny || mayPackageHaveProgramsRunning(context, name)', 'hasAny'),
+    edits: edit('floating/job', '!hasAddresses && mayPackageHaveProgramsRunning(context, name)', 'false'),
     caughtBy: ['S11'],
     aim: 'programs-in-peace',
     seed: 1,

@@ -60,7 +60,6 @@ import {
   hasAdoptedAddresses,
   nextFirstClaimProbeAt,
   probeAgainIfForced,
-  recordFirstClaimAnswer,
 } from './first-claim.js';
 import {
   CLOSED_GATE,
@@ -84,8 +83,6 @@ import {
   isJobServing,
   isBlockedByClosedGate,
   gateBlocksPackagesAt,
-  announceNewAddresses,
-  reannounceWhenNicsUp,
 } from './job.js';
 import { markPackagesStoppingAtLeaseEnd } from './leased.js';
 import { firstAddressExpiryAt, isUnleasedExpiry, observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
@@ -105,6 +102,8 @@ import type { TakeoverState } from '../state.js';
 import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
 import { yieldToUnleasedPeer } from './unleased-peer.js';
 import { isListed } from '../../base/lookup.js';
+import { recordFirstClaimAnswer } from './first-claim-probe.js';
+import { announceNewAddresses, reannounceWhenNicsUp } from './package-announcements.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {

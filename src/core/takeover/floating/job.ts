@@ -9,27 +9,24 @@
  *     │ nor gate               └──allowed── suspended             ▼
  *     └───────────────────────────────────────────────────── halting
  *
- * The package's programs run their steps while it is starting or halting (see ../program/).
- *
- * Before a package's very first start, `first-claim.ts` probes whether another host already uses its addresses. The
- * branches for relayed moves, and for adopting the addresses of a restarted daemon, play no part in a failover.
+ * A job is a package's state on this node. Each evaluation changes it twice. `startOrStopPackagesAsPermitted` begins a
+ * start or a stop. Other files then change the addresses, the programs and the gate to match, and
+ * `updatePackageStatesFromKernel` completes the transition once they have.
  */
-import { isRoutedNet } from '../../configured/routed.js';
 import type { Cause } from '../../reporting/cause.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { logEvent, recordDecision } from '../alarms.js';
-import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
+import { cancelAnnouncements } from '../announce/announce.js';
 import { startAddressVerification } from '../announce/verification.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, findFloatingAddress, type FloatingAddress } from './floating-address.js';
+import { floatingAddressesOfPackage, type FloatingAddress } from './floating-address.js';
 import {
   packageEpochIfAllowedToServe,
   hasValidLease,
-  isPlacedHere,
   hasShutdownHandoverEnded,
+  orderForThisNode,
 } from './serving-permission.js';
-import { activeNicForNet } from '../host/own-nets.js';
 import {
   areProgramsUp,
   hasProgramsToStopInOrder,
@@ -41,6 +38,7 @@ import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
+import { announcePackage } from './package-announcements.js';
 
 export function initializePackageJobs({ cluster, jobs }: TakeoverContext['env'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
@@ -62,7 +60,7 @@ export function isJobServing({ state }: LocalPackageState): boolean {
   return state === 'starting' || state === 'running';
 }
 
-/** Returns whether a package in this local state needs its floating addresses on this node. */
+/** Returns whether the package needs its addresses on this node: to serve, to stop in order, or to relay its clients. */
 export function jobNeedsAddresses(job: LocalPackageState): boolean {
   return isJobServing(job) || job.draining !== undefined || job.relay === 'outgoing';
 }
@@ -74,32 +72,100 @@ export function jobNeedsAddresses(job: LocalPackageState): boolean {
 export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
   for (const [name, job] of Object.entries(context.env.jobs)) {
     const epoch = packageEpochIfAllowedToServe(context, name);
-    if (epoch !== null && isFirstClaimPending(context, name)) continue;
-    // A package that has begun to stop must finish stopping before it starts again (invariant S11).
-    if (epoch !== null && job.state !== 'halting') serve(context, name, job, epoch);
-    else if (isJobServing(job)) {
-      const waits = isPlacedHere(context, name) && !hasShutdownHandoverEnded(context) && job.failure === undefined;
-      if (!waits && mayDrain(context, name, job)) job.draining = mayAnswerClients(context, name) ? 'answering' : 'mute';
-      for (const { net, prefix } of floatingAddressesOfPackage(context.env.cluster, name))
-        cancelAnnouncements(context.state.announcer, net, prefix.address);
-      setJobState(context, name, waits ? 'suspended' : 'halting', causeOfEnd(context, name));
-    } else if (
-      job.state === 'suspended' &&
-      (hasShutdownHandoverEnded(context) || !isPlacedHere(context, name) || job.failure)
-    ) {
-      setJobState(context, name, 'halting', causeOfEnd(context, name));
-    } else if (job.draining !== undefined && !mayDrain(context, name, job)) delete job.draining;
+    if (epoch === null) stopServing(context, name, job);
+    // A very first start waits until probes have shown that no other host uses the addresses.
+    else if (!isFirstClaimPending(context, name)) serve(context, name, job, epoch);
   }
 }
 
+/** Handles a package that this node may serve under the placement with that epoch. */
+function serve(context: TakeoverContext, name: string, job: LocalPackageState, epoch: StateVersion): void {
+  const isNewPlacement = job.epoch === null || compareVersions(job.epoch, epoch) !== 0;
+  switch (job.state) {
+    case 'halted':
+    case 'suspended':
+      job.epoch = epoch;
+      return setJobState(context, name, 'starting', causeOfStart(context, name, isNewPlacement));
+    case 'starting':
+    case 'running': {
+      if (!isNewPlacement) return;
+      // The package was placed here again, and goes on without a restart.
+      job.epoch = epoch;
+      const cause = causeOfStart(context, name, isNewPlacement);
+      const evidence = { epoch: formatStateVersion(epoch) };
+      return logEvent(context, { event: 'package', package: name, to: job.state, cause, evidence });
+    }
+    case 'halting':
+      // A package that has begun to stop must finish stopping before it starts again (invariant S11).
+      return endDrainIfForbidden(context, name, job);
+  }
+}
+
+/** Handles a package that this node may not serve now. */
+function stopServing(context: TakeoverContext, name: string, job: LocalPackageState): void {
+  switch (job.state) {
+    case 'starting':
+    case 'running': {
+      const { to, cause } = endOfService(context, name, job);
+      if (to === 'halting' && mayDrain(context, name, job))
+        job.draining = mayAnswerClients(context, name) ? 'answering' : 'mute';
+      for (const { net, prefix } of floatingAddressesOfPackage(context.env.cluster, name))
+        cancelAnnouncements(context.state.announcer, net, prefix.address);
+      return setJobState(context, name, to, cause);
+    }
+    case 'suspended': {
+      const { to, cause } = endOfService(context, name, job);
+      if (to === 'halting') return setJobState(context, name, to, cause);
+      return endDrainIfForbidden(context, name, job);
+    }
+    case 'halting':
+    case 'halted':
+      return endDrainIfForbidden(context, name, job);
+  }
+}
+
+/** Returns why the package may not be served, and whether it waits to resume (`suspended`) or stops (`halting`). */
+function endOfService(
+  context: TakeoverContext,
+  name: string,
+  job: LocalPackageState,
+): { to: 'suspended' | 'halting'; cause: Cause } {
+  if (hasShutdownHandoverEnded(context)) return { to: 'halting', cause: 'stop' };
+  if (job.failure) return { to: 'halting', cause: 'program-failed' };
+  switch (orderForThisNode(context, name)) {
+    case 'run':
+      return { to: 'suspended', cause: hasValidLease(context) ? 'not-allowed' : 'lease-over' };
+    case 'stop':
+      return { to: 'halting', cause: 'halt' };
+    case 'hand-over':
+    case 'none':
+      return { to: 'halting', cause: 'placed-elsewhere' };
+  }
+}
+
+function causeOfStart(context: TakeoverContext, name: string, isNewPlacement: boolean): Cause {
+  if (isAdopting(context, name)) return 'adopted';
+  return isNewPlacement ? 'placed' : 'lease-back';
+}
+
+/** Returns whether the daemon has restarted, and has found the package's addresses still in place. */
+function isAdopting({ state }: TakeoverContext, name: string): boolean {
+  return state.floating.adopting.includes(name);
+}
+
 /**
- * Returns whether a stopping package may keep each address until its turn in the stop order. That is allowed only while
- * this node still has the lease and the placement, so that no other node can have the address (rule R3).
+ * Returns whether a stopping package may drain, which is to keep each address until the programs behind it have stopped.
+ * That is allowed only while this node still has the lease and the placement, so that no other node can
+ * have the address (rule R3).
  */
 function mayDrain(context: TakeoverContext, name: string, { epoch }: LocalPackageState): boolean {
   const placement = context.servingPermission.document?.placements[name];
   const isOurs = placement?.node === context.env.self.name && compareVersions(placement.epoch, epoch!) === 0;
   return isOurs && hasValidLease(context) && hasProgramsToStopInOrder(context, name);
+}
+
+function endDrainIfForbidden(context: TakeoverContext, name: string, job: LocalPackageState): void {
+  if (job.draining !== undefined && !mayDrain(context, name, job)) delete job.draining;
 }
 
 /** Returns whether a package may be served although the evaluation has just left it stopped or suspended. */
@@ -111,31 +177,6 @@ export function hasPackageAwaitingStart(context: TakeoverContext): boolean {
       packageEpochIfAllowedToServe(context, name) !== null &&
       !isFirstClaimPending(context, name),
   );
-}
-
-function serve(context: TakeoverContext, name: string, job: LocalPackageState, epoch: StateVersion): void {
-  const isNew = job.epoch === null || compareVersions(job.epoch, epoch) !== 0;
-  if (isJobServing(job) && !isNew) return;
-  const adopted = context.state.floating.adopting.includes(name);
-  const cause = adopted ? 'adopted' : isNew ? 'placed' : 'lease-back';
-  job.epoch = epoch;
-  if (isJobServing(job))
-    logEvent(context, {
-      event: 'package',
-      package: name,
-      to: job.state,
-      cause,
-      evidence: { epoch: formatStateVersion(epoch) },
-    });
-  else setJobState(context, name, 'starting', cause);
-}
-
-function causeOfEnd(context: TakeoverContext, name: string): Cause {
-  if (hasShutdownHandoverEnded(context)) return 'stop';
-  if (context.env.jobs[name]?.failure) return 'program-failed';
-  if (isPlacedHere(context, name)) return hasValidLease(context) ? 'not-allowed' : 'lease-over';
-  const placement = context.servingPermission.document?.placements[name];
-  return placement?.node === context.env.self.name ? 'halt' : 'placed-elsewhere';
 }
 
 /**
@@ -163,11 +204,21 @@ export function setJobState(
   job.state = state;
   if (job.servedByOther) delete job.servedByOther;
   job.since = now;
-  if (state === 'halted' && job.draining) delete job.draining;
-  if (state === 'halted' && exclusivePackages(env.cluster).has(name)) context.state.floating.hasUnreportedChange = true;
-  const course = context.state.programs[name];
-  if (course !== undefined && state !== 'running' && state !== 'halted')
-    course.cause = OWN_CAUSES.includes(cause) ? cause : null;
+  switch (state) {
+    case 'running':
+      return;
+    case 'halted':
+      if (job.draining) delete job.draining;
+      // The peers wait for the release of shared storage, so they are told at once.
+      if (exclusivePackages(env.cluster).has(name)) context.state.floating.hasUnreportedChange = true;
+      return;
+    case 'starting':
+    case 'halting':
+    case 'suspended': {
+      const programs = context.state.programs[name];
+      if (programs !== undefined) programs.cause = OWN_CAUSES.includes(cause) ? cause : null;
+    }
+  }
 }
 
 /**
@@ -175,24 +226,41 @@ export function setJobState(
  * allows.
  */
 export function updatePackageStatesFromKernel(context: TakeoverContext): void {
-  const { env, state } = context;
+  const { env } = context;
   const mayKernelHave = kernelAddressLookup(context);
   for (const [name, job] of Object.entries(env.jobs)) {
     // A package that is being served always counts as present on this node, because baton restores its missing
     // addresses, at the latest when their NIC returns.
-    const hasAny = isJobServing(job) || isHeld(context, name, mayKernelHave);
-    job.held = hasAny || mayPackageHaveProgramsRunning(context, name);
-    if (job.held && !hasAny) job.isUnreachable = true;
+    const hasAddresses = isJobServing(job) || mayHoldAddresses(context, name, mayKernelHave);
+    const hasOnlyPrograms = !hasAddresses && mayPackageHaveProgramsRunning(context, name);
+    // The coordinator takes `held: false` as the confirmation that this node has released the package.
+    job.held = hasAddresses || hasOnlyPrograms;
+    if (hasOnlyPrograms) job.isUnreachable = true;
     else if (job.isUnreachable) delete job.isUnreachable;
-    if (job.state === 'halting' && !job.held) setJobState(context, name, 'halted', 'done');
-    else if (job.state === 'starting' && isReady(context, name)) {
-      const cause = state.floating.adopting.includes(name) ? 'adopted' : 'takeover';
-      state.floating.adopting = state.floating.adopting.filter((x) => x !== name);
-      setJobState(context, name, 'running', cause);
-      announcePackage(context, name, cause);
-      startAddressVerification(context, name);
-    } else if (isBlockedByClosedGate(context, job)) setJobState(context, name, 'suspended', 'gate-shut');
+    switch (job.state) {
+      case 'starting':
+        if (isReady(context, name)) completeStart(context, name);
+        break;
+      case 'running':
+        if (isBlockedByClosedGate(context, job)) setJobState(context, name, 'suspended', 'gate-shut');
+        break;
+      case 'halting':
+        if (!job.held) setJobState(context, name, 'halted', 'done');
+        break;
+      case 'suspended':
+      case 'halted':
+        break;
+    }
   }
+}
+
+function completeStart(context: TakeoverContext, name: string): void {
+  const { floating } = context.state;
+  const cause = isAdopting(context, name) ? 'adopted' : 'takeover';
+  floating.adopting = floating.adopting.filter((other) => other !== name);
+  setJobState(context, name, 'running', cause);
+  announcePackage(context, name, cause);
+  startAddressVerification(context, name);
 }
 
 /**
@@ -211,17 +279,20 @@ export function gateBlocksPackagesAt({ env: { cluster }, state }: TakeoverContex
 }
 
 /**
- * Returns whether anything of the package may still be on this node. Rule N5 requires judging this from the kernel's
+ * Returns whether an address of the package may still be on this node. Rule N5 requires judging this from the kernel's
  * addresses and the nftables writes that were sent, rather than from what was intended.
  */
-function isHeld(
+function mayHoldAddresses(
   context: TakeoverContext,
   name: string,
   mayKernelHave: ReturnType<typeof kernelAddressLookup>,
 ): boolean {
   const { env, state } = context;
-  if (state.ready && env.jobs[name]!.servedByOther === 'here') return false;
-  if (!state.ready || mayKernelHave(floatingAddressesOfPackage(env.cluster, name))) return true;
+  // Nothing is known until the daemon has read the host's state.
+  if (!state.ready) return true;
+  // The addresses belong to other software on this host, such as keepalived.
+  if (env.jobs[name]!.servedByOther === 'here') return false;
+  if (mayKernelHave(floatingAddressesOfPackage(env.cluster, name))) return true;
   if (mayAcceptThroughRelay(state.floating.gate, name)) return true;
   return (
     usesGate(env.cluster) &&
@@ -247,65 +318,8 @@ export function areAddressesReady(
 ): boolean {
   const { env, state, now } = context;
   if (!areAddressesInPlace(context, addresses)) return false;
-  const opens = env.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
-  if (!opens || !usesGate(env.cluster) || addresses.length === 0) return true;
-  const texts = addresses.map(({ id }) => id);
-  return isGateOpenFor(state.floating.gate, now, texts);
-}
-
-/** Announces all of the package's addresses on their active NICs. */
-function announcePackage(context: TakeoverContext, name: string, cause: Cause): void {
-  const { env, state, now } = context;
-  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
-    if (isRoutedNet(env.cluster, net)) state.floating.hasUnreportedChange = true;
-    const nic = activeNicForNet(context, net);
-    if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause });
-    if (nic !== null && context.verdict(nic).health === 'down') env.jobs[name]!.isUntold = true;
-  }
-}
-
-/**
- * Announces the addresses that a new configuration has added to running packages, each once it is on its interface and
- * baton's nftables rules let it through.
- */
-export function announceNewAddresses(context: TakeoverContext, addresses: readonly string[]): void {
-  const { env, state, now } = context;
-  const waiting = addresses.filter((address) => {
-    const floating = findFloatingAddress(env.cluster, address)!;
-    // Skip a package that is not running, because it announces all of its addresses when it starts.
-    if (env.jobs[floating.package]!.state !== 'running') return false;
-    if (
-      !areAddressesInPlace(context, [floating]) ||
-      (usesGate(env.cluster) && !isGateOpenFor(state.floating.gate, now, [address]))
-    )
-      return true;
-    startAnnouncementBurst(state.announcer, now, {
-      net: floating.net,
-      nic: activeNicForNet(context, floating.net)!,
-      address: floating.prefix.address,
-      cause: 'new-file',
-    });
-    return false;
-  });
-  if (waiting.length > 0) state.floating.newcomers = waiting;
-  else delete state.floating.newcomers;
-}
-
-/**
- * Repeats the announcements that were sent on a NIC that was down, once it is up, because clients still send to the
- * previous owner.
- */
-export function reannounceWhenNicsUp(context: TakeoverContext): void {
-  const { cluster, jobs } = context.env;
-  const isUp = (nic: string | null): boolean => nic === null || context.verdict(nic).health === 'up';
-  for (const name in jobs) {
-    const job = jobs[name]!;
-    if (
-      !job.isUntold ||
-      !floatingAddressesOfPackage(cluster, name).every(({ net }) => isUp(activeNicForNet(context, net)))
-    )
-      continue;
-    delete job.isUntold;
-    if (job.state === 'running') announcePackage(context, name, 'takeover');
-  }
+  const shouldAnswer = env.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
+  if (!shouldAnswer || !usesGate(env.cluster) || addresses.length === 0) return true;
+  const ids = addresses.map(({ id }) => id);
+  return isGateOpenFor(state.floating.gate, now, ids);
 }

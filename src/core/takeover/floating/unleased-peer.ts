@@ -10,8 +10,8 @@ import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from './floating-address.js';
 import { findFloatingAddressOn } from './floating-interfaces.js';
 import { activeNicForNet } from '../host/own-nets.js';
-import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim.js';
 import { setJobState } from './job.js';
+import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim-probe.js';
 
 /** Suspends the package if the claim is the absent peer's reply for one of its addresses. Returns whether it did. */
 export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {
