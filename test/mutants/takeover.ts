@@ -153,7 +153,7 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     plants: 'failover from an interface without carrier is delayed by the startup grace period',
     edits: [
       {
-        file: 'src/core/takeover/switch/interface-failover.ts',
+        file: 'src/core/takeover/switch/nic-selection.ts',
         find: '  return net.evaluation.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);',
         replace: '  return state.startedAt + 20 * startupGraceMs(env) * Number(net.evaluation.wasUp);',
       },

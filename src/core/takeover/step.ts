@@ -46,12 +46,13 @@ import {
 import { adoptNetAtStartup, cleanUpUnconfiguredNics } from './switch/adoption.js';
 import { finishNetChange, reconfigureFromScratch } from './switch/net-change.js';
 import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';
-import { canSkipNetEvaluation, failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
+import { failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
 import { expireNicLocks, handleNicOperatorRequest } from './switch/operator.js';
 import { trackLeasedAddresses } from './switch/leased-addresses.js';
 import { recordClaimOfOwnAddress } from './switch/own-addresses.js';
 import { recordCarrierLoss } from './switch/link-loss.js';
 import { pendingChange, stopAwaitingNics, unobservedNics } from './switch/progress.js';
+import { canSkipNetEvaluation } from './switch/skip-evaluation.js';
 
 export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   const { env, state, now, out } = context;

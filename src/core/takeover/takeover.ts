@@ -33,7 +33,6 @@ import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floatin
 import { withholdsAddressAfterLinkLoss } from './floating/placing.js';
 import { netsAffectedByInput } from './host/own-nets.js';
 import { initialTakeoverState, type TakeoverState } from './state.js';
-import { canSkipNetEvaluation } from './switch/interface-failover.js';
 import { handleHostChanged, nextTakeoverStepAt, runTakeoverStep } from './step.js';
 import { findPackage } from '../base/lookup.js';
 import { applyInputToPrograms } from './program/inputs.js';
@@ -45,6 +44,7 @@ import { initialProviderState, providerTargets } from './provider/state.js';
 import { nextPathTestStepAt } from './relay/path-state.js';
 import { advancePathTests, hasPathTestWork } from './relay/path-test.js';
 import { exclusivePackages, findHoldingPeer, type PeerRelease } from '../membership/fencing/exclusive.js';
+import { canSkipNetEvaluation } from './switch/skip-evaluation.js';
 
 export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { providerStatus } from './provider/status.js';

@@ -8,222 +8,156 @@
  *                  repair outside changes ────┘
  *
  * A network is evaluated after every input that may affect it, and each evaluation compares the desired state with the
- * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
- * interrupted, leave a failed interface, repair, learn.
+ * observed state. It then takes one step, the most urgent (`chooseStep`).
  *
- * A plain failover is only `chooseActiveNic` and `switchTo`, in `act`. If the network stays on its interface,
- * `maintainActiveNic` takes over. The network's `portfolio` is what moves: the addresses, routes and neighbors that were
- * learned from the active interface. `dirty` means that the kernel may have changed since then. A `mend` applies the
- * portfolio again on the same interface, and the `ledger` lists what baton itself has added.
+ * `own` is this node's configuration of the network, and `net` is its state. The network's `portfolio` is what moves: the
+ * addresses, routes and neighbors that were learned from the active interface. `dirty` means that the kernel may have
+ * changed since then.
  */
-import { failbackHeldUntil } from '../../health/interfaces/verdict.js';
-import type { Cause } from '../../reporting/cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
-import type { Input, Ms } from '../../input.js';
-import { isLinkProbeFrame } from '../../wire/link-probe.js';
-import { isRoutedNet } from '../../configured/routed.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../nic-config/identity.js';
 import { describePortMembership, primaryAndStandbyNics } from '../host/own-nets.js';
-import { beginNetChange, endManualChoice, netChangeTimeoutAt, checkNetChangeTimeouts } from './net-change.js';
-import {
-  type ActiveNicDecision,
-  chooseActiveNic,
-  earliestFailbackAt,
-  FAILED_NIC_RETRY_DELAY_MS,
-  startupGraceMs,
-  healthWithReason,
-} from './nic-selection.js';
-import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
-import { hostConfigurationEndsAt } from './late-config.js';
-import {
-  dhcpAddressOn,
-  learnNicConfig,
-  learnNextHopsViaOtherNets,
-  nextNicConfigRemovalSettlesAt,
-  forgetMissingItems,
-} from './learning.js';
-import {
-  popFailoverRequestAfterMacTest,
-  hasMisplacedMac,
-  standbyCarrierDeadline,
-  cancelFailoverIfStandbyFailed,
-} from './mac-follow.js';
-import { ownAddressDeadlines, watchOwnAddresses, setAddressesOwed } from './own-addresses.js';
-import { removeFormerOwnAddresses, withdrawLeasedAddresses } from './renumbering.js';
-import { repairNicConfigIfNeeded } from './repair.js';
-import { routesRefusedOn } from './refused-routes.js';
-import {
-  markLinkLost,
-  restoreAfterLinkLoss,
-  linkLossRestoreAt,
-  removeRestoredAddresses,
-  restartWaitForRoutes,
-} from './link-loss.js';
+import { beginNetChange, endManualChoice, checkNetChangeTimeouts } from './net-change.js';
+import { type ActiveNicDecision, chooseActiveNic, healthWithReason, startupGraceEndsAt } from './nic-selection.js';
+import { detectIfdownOnPrimaryNic } from './host-scripts.js';
+import { dhcpAddressOn, learnNextHopsViaOtherNets } from './learning.js';
+import { popFailoverRequestAfterMacTest, cancelFailoverIfStandbyFailed } from './mac-follow.js';
+import { watchOwnAddresses } from './own-addresses.js';
+import { withdrawLeasedAddresses } from './renumbering.js';
+import { markLinkLost, restartWaitForRoutes } from './link-loss.js';
 import type { NetState } from './state.js';
 import { onlyMonitors } from '../host/involvement.js';
-import { isNetBusy, setUnfinished } from './progress.js';
+import { isNetBusy } from './progress.js';
+import { maintainActiveNic, completeUnfinishedMove } from './active-nic.js';
+import { nextNetEvaluationAt } from './skip-evaluation.js';
 
-const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
-
-/**
- * Returns whether nothing about the network has changed since its last evaluation, which is true of most networks for
- * most inputs. Evaluating them anyway costs a seventh more CPU time (measured with `scenario explore`, 12 seeds).
- */
-export function canSkipNetEvaluation(
-  now: Ms,
-  own: NodeNet,
-  net: NetState,
-  { health, reason, loss }: NicHealthVerdict,
-  input: Input,
-): boolean {
-  if (net.dirty || isNetBusy(net)) return false;
-  if (net.evaluation.lookAt !== null && net.evaluation.lookAt <= now) return false;
-  if (health === 'down' || health !== net.evaluation.health || (reason ?? '') !== net.evaluation.reason) return false;
-  const dependsOnOtherVerdicts =
-    net.active !== own.primary || net.outcomes.manual || (loss?.state === 'lossy' && loss.cleaner.length > 0);
-  // A loss test brings a thousand probes a second, and none changes a verdict. Evaluating each would delay the heartbeats.
-  return !dependsOnOtherVerdicts || (input.kind === 'frame-received' && isLinkProbeFrame(input.bytes));
-}
+type NetStep =
+  | { do: 'wait' }
+  /** The interface lacks part of the portfolio, because a move to it was interrupted or its hardware was replaced. */
+  | { do: 'finish-move'; to: string }
+  /** The network should `switch` to a better interface, or `stay`. With `refuse`, it should leave but cannot. */
+  | ActiveNicDecision;
 
 export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  advanceChangeInProgress(context, own, net);
+  if (!isNetBusy(net)) evaluateNet(context, own, net);
+  net.evaluation.lookAt = nextNetEvaluationAt(context, own, net);
+}
+
+/** With `mac: follow`, a failover first moves and tests the MAC address, and moves the IP addresses after that test. */
+function advanceChangeInProgress(context: TakeoverContext, own: NodeNet, net: NetState): void {
   checkNetChangeTimeouts(context, net);
   cancelFailoverIfStandbyFailed(context, own, net);
   if (net.mac.move) {
     const request = popFailoverRequestAfterMacTest(context, own, net);
     if (request) beginNetChange(context, own, net, request);
   }
-  if (!isNetBusy(net)) {
-    checkSuitability(context, own, net);
-    watchOwnAddresses(context, own, net);
-    if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
-    const { health, reason } = context.verdict(net.active);
-    if (health !== 'down' && context.env.host[net.active]?.carrier) net.evaluation.wasUp = true;
-    if (net.evaluation.unsuitable === null) act(context, own, net);
-    else if (!withdrawLeasedAddresses(context, own, net)) net.dirty = false;
-    net.evaluation.health = health;
-    net.evaluation.reason = reason ?? '';
+}
+
+function evaluateNet(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  checkSuitability(context, own, net);
+  watchOwnAddresses(context, own, net);
+  if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
+  const { health, reason } = context.verdict(net.active);
+  if (health !== 'down' && context.env.host[net.active]?.carrier) net.evaluation.wasUp = true;
+  if (net.evaluation.unsuitable === null) {
+    trackOperatorChanges(context, own, net);
+    takeStep(context, own, net, chooseStep(context, own, net));
+  } else {
+    // baton cannot manage this network, so it only removes the addresses that it added before it noticed DHCP.
+    const hasBegunChange = withdrawLeasedAddresses(context, own, net);
+    if (!hasBegunChange) net.dirty = false;
   }
-  net.evaluation.lookAt = nextEvaluationAt(context, own, net);
+  net.evaluation.health = health;
+  net.evaluation.reason = reason ?? '';
 }
 
-/** Finishes an interrupted move, or else leaves the active interface if there is a better one, or else maintains it. */
-function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { env, state, now } = context;
-  const verdict = context.verdict(net.active);
-  if (net.active === own.primary && verdict.loss?.state !== 'lossy') endManualChoice(net);
-  if (detectIfdownOnPrimaryNic(context, own, net) === 'addresses-returned') restartWaitForRoutes(net, now);
-  // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
-  const hasDied = verdict.health === 'down' && net.evaluation.health !== 'down';
-  if (now < net.outcomes.retryAt && !hasDied) return;
-  const active = env.host[net.active];
-  if (active?.admin === false) markLinkLost(context, net);
-  // Postpone configuring the active interface while it is set down, because it accepts no routes then, and while `ifup`
-  // may still be configuring it.
-  const isAwaited =
-    active?.admin === false || (net.active === own.primary && net.hostScripts.expectsIfup && net.linkLoss !== null);
-  const isSetDown = net.progress.unfinished === net.active && isAwaited;
-  const inGrace = verdict.health === 'down' && now < graceUntil(context, net);
-  const choice: ActiveNicDecision = state.stopping || inGrace ? { do: 'stay' } : chooseActiveNic(context, own, net);
-  // Allow a failover away from an active interface that has failed, even if baton has not finished configuring it.
-  const isLeaving = net.progress.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
-  if (net.progress.unfinished !== null && !isSetDown && !isLeaving)
-    return completeUnfinishedMove(context, own, net, net.progress.unfinished);
-  if (inGrace) return;
-  if (choice.do === 'switch') return switchTo(context, own, net, choice.to, choice.cause, choice.evidence);
-  reportRefusal(context, net, choice);
-  maintainActiveNic(context, own, net);
-}
-
-/**
- * Keeps the active interface configured. Each repair that begins a kernel change ends the evaluation. Only an interface
- * that needs no repair is learned from, so that damage never becomes part of the portfolio.
- */
-function maintainActiveNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
+/** Follows an operator's choice of interface, and the effects of `ifdown` and `ifup`. */
+function trackOperatorChanges(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, now } = context;
-  const verdict = context.verdict(net.active);
-  const active = env.host[net.active];
-  const hasLink = active?.carrier === true && active.admin;
-  if (!hasLink) markLinkLost(context, net);
-  if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
-  if (!hasLink || verdict.health === 'down') {
-    forgetMissingItems(net);
-    // The ping targets of a routed network may be silent only because the route to them was lost with the link.
-    if (hasLink && isRoutedNet(env.cluster, net.net)) restoreAfterLinkLoss(context, own, net, active);
-    return;
-  }
-  if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
-  if (restoreAfterLinkLoss(context, own, net, active)) return;
-  if (repairNicConfigIfNeeded(context, own, net, active)) return;
-  if (removeFormerOwnAddresses(context, own, net, active) || withdrawLeasedAddresses(context, own, net)) return;
-  // Neither a lost link nor the host's `ifdown` has left addresses to be restored.
-  if (net.linkLoss === null && net.hostScripts.strippedAt === undefined) setAddressesOwed(net, false);
-  if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
-  // While a repair is delayed, the interface may show the other program's changes, which must not be recorded.
-  if (verdict.health === 'up' && now >= net.repairs.holdUntil) {
-    if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);
-    net.dirty = false;
-  } else forgetMissingItems(net);
+  const isOnCleanPrimary = net.active === own.primary && context.verdict(net.active).loss?.state !== 'lossy';
+  if (isOnCleanPrimary) endManualChoice(net);
+  if (detectIfdownOnPrimaryNic(context, own, net) === 'addresses-returned') restartWaitForRoutes(net, now);
+  const isSetDown = env.host[net.active]?.admin === false;
+  if (isSetDown && !isWaitingToRetry(context, net)) markLinkLost(context, net);
 }
 
-function switchTo(
+function chooseStep(context: TakeoverContext, own: NodeNet, net: NetState): NetStep {
+  if (isWaitingToRetry(context, net)) return { do: 'wait' };
+  const step = stepForHealth(context, own, net);
+  const { unfinished } = net.progress;
+  if (unfinished === null) return step;
+  if (unfinished === net.active) {
+    // There is no point in completing a failed interface that the network can leave.
+    const isLeavingFailedNic = step.do === 'switch' && context.verdict(net.active).health === 'down';
+    if (isLeavingFailedNic || !canConfigureActiveNic(context, own, net)) return step;
+  }
+  return { do: 'finish-move', to: unfinished };
+}
+
+/** Returns the step that the health of the interfaces calls for. */
+function stepForHealth(context: TakeoverContext, own: NodeNet, net: NetState): NetStep {
+  const isDown = context.verdict(net.active).health === 'down';
+  // Just after startup, an interface may only be slow to come up.
+  if (isDown && context.now < startupGraceEndsAt(context, net)) return { do: 'wait' };
+  if (context.state.stopping) return { do: 'stay' };
+  return chooseActiveNic(context, own, net);
+}
+
+/** A failed kernel change is retried after a delay, which must not keep the network on an interface that fails meanwhile. */
+function isWaitingToRetry({ now, verdict }: TakeoverContext, net: NetState): boolean {
+  if (now >= net.outcomes.retryAt) return false;
+  const hasJustFailed = verdict(net.active).health === 'down' && net.evaluation.health !== 'down';
+  return !hasJustFailed;
+}
+
+/** An interface that is set down accepts no routes, and `ifup` fails if baton adds an address before it does. */
+function canConfigureActiveNic({ env }: TakeoverContext, own: NodeNet, net: NetState): boolean {
+  if (env.host[net.active]?.admin === false) return false;
+  const mayIfupBeRunning = net.active === own.primary && net.hostScripts.expectsIfup && net.linkLoss !== null;
+  return !mayIfupBeRunning;
+}
+
+function takeStep(context: TakeoverContext, own: NodeNet, net: NetState, step: NetStep): void {
+  switch (step.do) {
+    case 'wait':
+      return;
+    case 'finish-move':
+      return completeUnfinishedMove(context, own, net, step.to);
+    case 'switch':
+      return beginFailover(context, own, net, step);
+    case 'refuse':
+      reportRefusal(context, net, step);
+      return maintainActiveNic(context, own, net);
+    case 'stay':
+      clearRefusal(context, net);
+      return maintainActiveNic(context, own, net);
+  }
+}
+
+function beginFailover(
   context: TakeoverContext,
   own: NodeNet,
   net: NetState,
-  to: string,
-  cause: Cause,
-  evidence: Record<string, unknown>,
+  { to, cause, evidence }: Extract<NetStep, { do: 'switch' }>,
 ): void {
   const target = context.env.host[to];
   if (!target) return;
   clearTakeoverAlarm(context, `refused ${net.net}`);
-  beginNetChange(context, own, net, {
-    kind: 'switch',
-    to: target,
-    cause,
-    portfolio: net.portfolio,
-    evidence,
-    operator: null,
-  });
+  const { portfolio } = net;
+  beginNetChange(context, own, net, { kind: 'switch', to: target, cause, portfolio, evidence, operator: null });
 }
 
-/**
- * Applies the network's whole configuration to the interface `to`. That includes addresses that baton does not manage,
- * because baton itself removed them or they were lost with the interface.
- */
-function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: NetState, to: string): void {
-  const target = context.env.host[to];
-  if (!target) {
-    setUnfinished(net, null);
-    net.dirty = true;
-    return;
-  }
-  const kind = to === net.active ? 'mend' : 'switch';
-  // If the kernel rejected the whole configuration, the addresses that baton manages are restored first.
-  const isAlive = target.carrier && context.verdict(to).health !== 'down';
-  if (kind === 'mend' && net.outcomes.retries > 0 && isAlive && repairNicConfigIfNeeded(context, own, net, target))
-    return;
-  const request = {
-    kind,
-    to: target,
-    cause: 'unfinished',
-    portfolio: net.portfolio,
-    evidence: {},
-    operator: null,
-  } as const;
-  if (!beginNetChange(context, own, net, request)) setUnfinished(net, null);
+function clearRefusal(context: TakeoverContext, net: NetState): void {
+  net.evaluation.refused = null;
+  clearTakeoverAlarm(context, `refused ${net.net}`);
 }
 
-function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNicDecision): void {
+function reportRefusal(context: TakeoverContext, net: NetState, choice: Extract<NetStep, { do: 'refuse' }>): void {
   // A link monitor has nothing to fail over to, and reports the interface that is down like any other.
-  if (choice.do !== 'refuse' || onlyMonitors(context.env)) {
-    net.evaluation.refused = null;
-    clearTakeoverAlarm(context, `refused ${net.net}`);
-    return;
-  }
+  if (onlyMonitors(context.env)) return clearRefusal(context, net);
   const facts = { net: net.net, from: net.active, why: choice.why };
   raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', facts);
   if (net.evaluation.refused === choice.cause) return;
@@ -233,19 +167,27 @@ function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNi
   recordDecision(context, net.net, `the addresses stay on ${net.active}`, choice.cause, evidence);
 }
 
+/** Returns why baton cannot move addresses off the interface, or null if it can. */
+function whyUnsuitable(context: TakeoverContext, own: NodeNet, nic: string): string | null {
+  const observed = context.env.host[nic];
+  if (!observed) return null;
+  const portOfBondOrBridge = describePortMembership(observed);
+  if (portOfBondOrBridge !== null) return `${nic} ${portOfBondOrBridge}`;
+  // A DHCP address is a problem only if the network has a standby interface, because otherwise no address ever moves.
+  if (own.standby.length === 0) return null;
+  const leased = dhcpAddressOn(context, observed);
+  if (!leased) return null;
+  const isAddedByBaton = context.state.ledger.addresses.some(
+    (added) => added.nic === nic && addressKey(added.address) === addressKey(leased),
+  );
+  return isAddedByBaton ? null : `${leased.local} on ${nic} was assigned by DHCP`;
+}
+
+/** Records and reports whether the primary or the active interface keeps baton from managing the network. */
 function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { env, state } = context;
-  const reasons = primaryAndStandbyNics(own).flatMap((nic) => {
-    const observed = env.host[nic];
-    if (!observed || (nic !== own.primary && nic !== net.active)) return [];
-    const slave = describePortMembership(observed);
-    if (slave !== null) return [`${nic} ${slave}`];
-    // A DHCP address is a problem only if the network has a standby interface, because otherwise no address ever moves.
-    const lease = own.standby.length > 0 ? dhcpAddressOn(context, observed) : undefined;
-    const ours =
-      lease && state.ledger.addresses.some((x) => x.nic === nic && addressKey(x.address) === addressKey(lease));
-    return lease && !ours ? [`${lease.local} on ${nic} was assigned by DHCP`] : [];
-  });
+  const reasons = primaryAndStandbyNics(own)
+    .filter((nic) => nic === own.primary || nic === net.active)
+    .flatMap((nic) => whyUnsuitable(context, own, nic) ?? []);
   const unsuitable = reasons.length > 0 ? reasons.join('; ') : null;
   if (unsuitable === net.evaluation.unsuitable) return;
   net.evaluation.unsuitable = unsuitable;
@@ -259,53 +201,4 @@ function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState)
     cause: 'unsuitable',
     evidence: { why: reasons },
   });
-}
-
-/**
- * Returns the time until which an active interface that is down does not cause a failover. An interface that has been
- * down since startup may only be slow to come up. One that was up before is known to have failed and gets no grace
- * period.
- */
-function graceUntil({ env, state }: TakeoverContext, net: NetState): Ms {
-  return net.evaluation.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);
-}
-
-/**
- * Returns the time at which the alarm for a failed interface failover is cleared, or null if there is no such time. The
- * alarm stays for a while even though the network works, so that an operator sees it: the next failover may fail in the
- * same way.
- */
-function failureAlarmExpiresAt({ state }: TakeoverContext, net: NetState): Ms | null {
-  const alarm = state.alarms[`switch-failed ${net.net}`];
-  return alarm === undefined || routesRefusedOn(net, net.active).length > 0
-    ? null
-    : alarm.since + FAILURE_ALARM_DURATION_MS;
-}
-
-/** Returns the next time at which the network must be evaluated even without new input, or null if there is none. */
-function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState): Ms | null {
-  const { state, now, verdict } = context;
-  const { repairs } = net;
-  const times = [
-    netChangeTimeoutAt(net),
-    standbyCarrierDeadline(net),
-    nextNicConfigRemovalSettlesAt(net),
-    linkLossRestoreAt(net),
-    hostScriptsWaitUntil(net),
-    hostConfigurationEndsAt(net),
-    net.outcomes.retryAt,
-    net.askAgainAt,
-    ...ownAddressDeadlines(net),
-    graceUntil(context, net),
-    failureAlarmExpiresAt(context, net),
-    ...routesRefusedOn(net, net.active).map(({ until }) => until),
-    ...(repairs.times > 0 ? [repairs.holdUntil, repairs.holdUntil + REPAIR_BACK_OFF_RESET_MS] : []),
-    ...primaryAndStandbyNics(own).flatMap((nic) => {
-      const unfit = state.unfit[nic];
-      return unfit ? [unfit.since + FAILED_NIC_RETRY_DELAY_MS, unfit.until] : [];
-    }),
-    ...(net.active === own.primary ? [] : [failbackHeldUntil(verdict(own.primary)), earliestFailbackAt(context, own)]),
-  ];
-  const ahead = times.filter((at): at is Ms => at !== null && at > now && at < Infinity);
-  return ahead.length === 0 ? null : Math.min(...ahead);
 }

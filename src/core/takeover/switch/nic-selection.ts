@@ -214,3 +214,12 @@ export function startupGraceMs({ cluster: { timing } }: NodeEnvironment): Ms {
 export function healthWithReason({ health, reason }: NicHealthVerdict): string {
   return reason === undefined ? health : `${health} ${reason}`;
 }
+
+/**
+ * Returns the time until which an active interface that is down does not cause a failover. An interface that has been
+ * down since startup may only be slow to come up. One that was up before is known to have failed and gets no grace
+ * period.
+ */
+export function startupGraceEndsAt({ env, state }: TakeoverContext, net: NetState): Ms {
+  return net.evaluation.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(env);
+}
