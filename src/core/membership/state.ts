@@ -348,6 +348,7 @@ export interface MembershipState extends FailedRelayPaths {
    * time.
    */
   answeredAt: Ms;
+  /** When this node next campaigns. Only `elections/election-timer.ts` changes it. */
   electAt: Ms;
   /** When a voter that refused a pre-vote last answered a coordinator that this node no longer hears. */
   peerAnsweredCoordinatorAt?: Ms;

@@ -18,6 +18,7 @@ import {
   type ArbiterState,
   type MembershipContextWithoutActions,
 } from '../state.js';
+import { bringElectionForwardTo } from '../elections/election-timer.js';
 
 /** The number of round trips in which a node sees a write, sees that no other follows, and obtains the vote. */
 const ROUND_TRIPS_TO_WIN = 3;
@@ -73,7 +74,7 @@ export function isRacingOwnLease(context: MembershipContextWithoutActions): bool
 export function hastenElection(context: MembershipContextWithoutActions): void {
   const { env, state, now } = context;
   const earliest = state.heardAt + minElectionTimeoutMs(env);
-  if (now < earliest && isRacingOwnLease(context)) state.electAt = Math.min(state.electAt, earliest);
+  if (now < earliest && isRacingOwnLease(context)) bringElectionForwardTo(state, earliest);
 }
 
 /**

@@ -32,7 +32,7 @@ import {
 } from './disk-arbiter.js';
 import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../replication/cluster-state.js';
 import { adoptClusterState, isRecordOnDisk, mayActAsCoordinator } from '../replication/durable.js';
-import { followHigherTerm, resetElectionTimer } from '../elections/role.js';
+import { followHigherTerm } from '../elections/role.js';
 import { isQuorum, isVoter } from '../voters/quorum.js';
 import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
 import {
@@ -52,6 +52,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
+import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/election-timer.js';
 
 /**
  * The maximum interval between writes to the etcd arbiter. Without them, nobody would notice that writes fail until a
@@ -216,7 +217,7 @@ function requestVote(
   election.askedArbiter = true;
   const purpose = { for: 'vote', term, seenAt: seen.since, retryAt: state.electAt } as const;
   // Rule A9: another attempt would begin a new term, in which the answer no longer counts.
-  state.electAt = Math.max(state.electAt, now + arbiterTimeoutMs(env));
+  postponeElectionUntil(state, now + arbiterTimeoutMs(env));
   const request: ArbiterRequest =
     arbiter.disk === null
       ? { ask: 'write', expect: seen.stamp, record: recordWithVote(context, seen.record) }
@@ -380,7 +381,7 @@ export function handleArbiterAnswer(
   const answer = given.outcome === 'blocks' ? diskReadToArbiterResponse(context, arbiter, question, given) : given;
   const wasRead = isRead(question.request);
   if (question.purpose.for === 'vote' && state.election.role === 'candidate')
-    state.electAt = Math.min(state.electAt, question.purpose.retryAt ?? FAR_FUTURE);
+    bringElectionForwardTo(state, question.purpose.retryAt ?? FAR_FUTURE);
   // A request that has timed out has already waited longer than the pause.
   const pauseFrom = answer.outcome === 'unknown' ? question.at : now;
   if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + env.cluster.timing.heartbeatMs / 4;

@@ -17,7 +17,7 @@ import { maxLeaseExpiryMs } from '../leases/lease-config.js';
 import { becomeCoordinator } from '../replication/coordinator.js';
 import { compareVersions, type ClusterState, type Voter } from '../replication/cluster-state.js';
 import { updateDurableRecord, isRecordOnDisk } from '../replication/durable.js';
-import { becomeFollower, followHigherTerm, majorityLeaseEnd, resetElectionTimer } from './role.js';
+import { becomeFollower, followHigherTerm, majorityLeaseEnd } from './role.js';
 import { isQuorum } from '../voters/quorum.js';
 import { enqueueMessage } from '../replication/outbox.js';
 import {
@@ -35,21 +35,30 @@ import {
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { awaitsTermsAfterRollback, mustNotCampaignAfterRollback } from './rollback.js';
+import {
+  resetElectionTimer,
+  isElectionDue,
+  scheduleElectionRetry,
+  postponeElectionUntil,
+  bringElectionForwardTo,
+} from './election-timer.js';
 
 const RETRY_BACKOFF_FACTOR = 1.5;
 
 /**
  * Rule E2: starts a pre-vote if the election timeout has expired. A node does not campaign if it has no cluster state,
- * if its record is not on disk yet, or if it is a clone whose vote belongs to another machine (`isClone`).
+ * if its record is not on disk yet, or if it `mustNotLead`: it is a clone of another machine, has been removed from the
+ * configuration, or has been restored from a snapshot.
  */
-export function campaignIfDue(context: MembershipContextWithoutActions, isClone: boolean): void {
-  const { env, state, now } = context;
-  if (now < state.electAt || state.election.role === 'coordinator') return;
-  state.electAt = now + randomBetween(env, 0.6, 1.5) * retryMs(context);
+export function campaignIfDue(context: MembershipContextWithoutActions, mustNotLead: boolean): void {
+  const { state, now } = context;
+  if (!isElectionDue(context) || state.election.role === 'coordinator') return;
+  scheduleElectionRetry(context, retryMs(context));
   const { document } = state.record;
+  if (document === null || !isRecordOnDisk(state) || mustNotLead) return;
   // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
   // is right.
-  if (document === null || document.alone === true || !isRecordOnDisk(state) || isClone) return;
+  if (document.alone === true) return;
   if (isWaitingForPeersAfterBoot(context, document) || votersAwaitedAfterBoot(context, document).length > 0) return;
   if (mustNotCampaignAfterRollback(context) || yieldsToForcedPeer(context, document)) return;
   state.tries++;
@@ -167,7 +176,7 @@ function handlePreVoteRequest(
     if (order < 0 || (order === 0 && node > env.self.name)) yes = false;
     else state.election = { role: 'follower' };
   }
-  if (yes) state.electAt = Math.max(state.electAt, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
+  if (yes) postponeElectionUntil(state, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
   const { record } = state;
   enqueueMessage(state, node, {
     kind: 'reply',
@@ -234,6 +243,6 @@ export function handleCoordinatorDeparture(context: MembershipContextWithoutActi
   const { env, state, now } = context;
   if (state.coordinator !== node || state.election.role === 'coordinator') return;
   state.heardAt = Math.min(state.heardAt, now - minElectionTimeoutMs(env));
-  state.electAt = Math.min(state.electAt, now + randomBetween(env, 0, 0.25) * minElectionTimeoutMs(env));
+  bringElectionForwardTo(state, now + randomBetween(env, 0, 0.25) * minElectionTimeoutMs(env));
   if (state.election.role !== 'follower') becomeFollower(context);
 }

@@ -30,6 +30,7 @@ import {
 } from '../state.js';
 import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
 import { hasVotingArbiter } from '../../configured/arbiter-location.js';
+import { bringElectionForwardTo } from './election-timer.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
 
@@ -88,7 +89,7 @@ export function logClusterFormed({ env, state, now, out }: MembershipContext, ca
     by: env.self.name,
   };
   out.push({ kind: 'journal', entry: { at: now, event: 'formed', cause, evidence } });
-  state.electAt = Math.min(state.electAt, now + env.cluster.timing.heartbeatMs);
+  bringElectionForwardTo(state, now + env.cluster.timing.heartbeatMs);
 }
 
 /** Returns the eligible voters that are present: this node and the live peers that have not been removed. */
@@ -188,7 +189,7 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   // A node that has lost its state continues from the arbiter's copy.
   const document = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);
-  state.electAt = Math.min(state.electAt, now);
+  bringElectionForwardTo(state, now);
   const isPresent = (voter: VoterKey): boolean => present.includes(voter);
   // The awaited voters may have been forced earlier (rule E11), and this force must outrank that one.
   if (document !== null && document.alone !== true && !awaitedVoters && isQuorum(document.voters, isPresent)) {

@@ -9,6 +9,7 @@ import { isDeepEqual } from '../../base/equality.js';
 import { compareVersions, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
 import { followHigherTerm } from './role.js';
+import { scheduleElectionAt } from './election-timer.js';
 
 /** The time, in units of `nodeTimeout`, in which the node whose history should win gets itself elected. */
 const HEAD_START_TIMEOUTS = 3;
@@ -76,5 +77,5 @@ export function endTermIfRecordDiverges(context: MembershipContext, offered: Clu
   if (offered.version.term !== term || compareVersions(offered.version, document.version) > 0) return;
   if (isDeepEqual(offered.voters, document.voters)) return;
   followHigherTerm(context, nextOwnRange(context));
-  state.electAt = now + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
+  scheduleElectionAt(state, now + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs);
 }

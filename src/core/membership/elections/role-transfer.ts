@@ -19,7 +19,7 @@ import { applyPendingGrants } from '../leases/lease.js';
 import { leaseMs } from '../leases/lease-duration.js';
 import { localHealthFlags } from '../peers/node-fitness.js';
 import { enqueueWithoutWaitingForDisk } from '../replication/outbox.js';
-import { hasStoredVersion, majorityLeaseEnd, resetElectionTimer, updateCoordinatorLease } from './role.js';
+import { hasStoredVersion, majorityLeaseEnd, updateCoordinatorLease } from './role.js';
 import {
   FAR_FUTURE,
   NEVER,
@@ -33,6 +33,7 @@ import {
 } from '../state.js';
 import { reachesMajority } from '../voters/reachable-voters.js';
 import { hasMoveInProgress } from '../moves/move.js';
+import { resetElectionTimer } from './election-timer.js';
 
 /** A node that could not reach a majority with the role waits for this many `nodeTimeout`s before it asks again. */
 const RETRY_TIMEOUTS = 300;

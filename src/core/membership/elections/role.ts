@@ -14,14 +14,13 @@ import { commitVersionToReportToNode } from '../moves/handover.js';
 import { quorumTime } from '../voters/quorum.js';
 import { leaseMs } from '../leases/lease-duration.js';
 import {
-  randomBetween,
   NEVER,
-  minElectionTimeoutMs,
   type CoordinatorState,
   type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
+import { resetElectionTimer } from './election-timer.js';
 
 export function becomeFollower(context: MembershipContextWithoutActions): void {
   const { state } = context;
@@ -39,11 +38,6 @@ function dropLease(state: MembershipState): void {
   state.lease = { ...state.lease, end: NEVER };
   state.grants = [];
   state.yields = true;
-}
-
-/** Rule E3: restarts the randomized election timeout, after a message from a coordinator or a candidate. */
-export function resetElectionTimer({ env, state, now }: MembershipContextWithoutActions): void {
-  state.electAt = now + randomBetween(env, 1, 1.5) * minElectionTimeoutMs(env);
 }
 
 /** Rule E1: a node that sees a higher term adopts it and becomes a follower. */

@@ -25,6 +25,7 @@ import {
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { postponeElectionUntil } from '../elections/election-timer.js';
 
 const RETRY_MS = 1000;
 /** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */
@@ -120,10 +121,9 @@ export function handleDurableWriteResult(
     state.durable = done.at(-1)!.record;
     state.storedId = done.at(-1)!.id;
     state.writeTookMs = now - done.at(-1)!.at;
-    if (state.election.role === 'candidate')
-      state.electAt = Math.max(state.electAt, now + slowDiskAllowanceMs(env, state));
+    if (state.election.role === 'candidate') postponeElectionUntil(state, now + slowDiskAllowanceMs(env, state));
     // A vote has only now left this node, and the candidate needs a moment to count it.
-    else state.electAt = Math.max(state.electAt, now + Math.min(state.writeTookMs, minElectionTimeoutMs(env)));
+    else postponeElectionUntil(state, now + Math.min(state.writeTookMs, minElectionTimeoutMs(env)));
     clearAlarm(context, 'state-not-stored');
     return;
   }

@@ -11,7 +11,7 @@ import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { compareVersions, newerVersion, parseClusterState, type ClusterState } from './cluster-state.js';
 import { adoptClusterState, isRecordOnDisk } from './durable.js';
-import { becomeFollower, followHigherTerm, resetElectionTimer } from '../elections/role.js';
+import { becomeFollower, followHigherTerm } from '../elections/role.js';
 import { endTermIfRecordDiverges, handleRivalCoordinator } from '../elections/histories.js';
 import { isVoter } from '../voters/quorum.js';
 import { enqueueMessage, enqueueWithoutWaitingForDisk } from './outbox.js';
@@ -29,6 +29,7 @@ import {
 } from '../state.js';
 import { leaseMs } from '../leases/lease-duration.js';
 import { PART_KIND, type HeartbeatPart } from '../../wire/part.js';
+import { resetElectionTimer } from '../elections/election-timer.js';
 
 export function handleAppend(
   context: MembershipContext,

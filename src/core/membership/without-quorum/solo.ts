@@ -20,7 +20,6 @@ import { isAwaitingReturningPeer, isListeningForPeer, mayBeCutOff, peerOf, updat
 import { isServing, mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
 import { becomeFollower, followHigherTerm } from '../elections/role.js';
 import {
-  randomBetween,
   NEVER,
   otherNodeNames,
   minElectionTimeoutMs,
@@ -30,6 +29,7 @@ import {
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { isElectionDue, scheduleElectionRetry } from '../elections/election-timer.js';
 
 /**
  * Decides whether this node leads, based on the time and the peer's heartbeats. The peer's silence is acted on only if
@@ -110,12 +110,12 @@ function shouldStepDownAlone(context: MembershipContextWithoutActions, health: H
  */
 function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
   const { env, state, now } = context;
-  if (now < state.electAt) return false;
+  if (!isElectionDue(context)) return false;
   const standing = peerOf(context)!.standing!;
   const order = compareVersions(clusterStateVersionInRecord(state.record), standing.version);
   const isFirst = order > 0 || (order === 0 && env.self.name < otherNodeNames(env)[0]!);
   const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(env);
-  state.electAt = now + randomBetween(env, 0.6, 1.5) * minElectionTimeoutMs(env);
+  scheduleElectionRetry(context, minElectionTimeoutMs(env));
   return (isFirst || waited) && !mustAwaitServingPeer(context);
 }
 
