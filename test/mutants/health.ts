@@ -31,8 +31,8 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/interfaces/nic-diagnosis.ts',
-        find: '  const third = missesWhatOthersReceive(evidence);',
-        replace: '  const third = missesWhatOthersReceive(evidence) || evidence.proven;',
+        find: 'othersReceive = missesWhatOthersReceive(evidence);',
+        replace: 'othersReceive = missesWhatOthersReceive(evidence) || evidence.proven;',
       },
     ],
     caughtBy: ['S10', 'L2', 'L6'],

@@ -172,20 +172,15 @@ export function updateHeartbeatPathHealth(context: HealthContext, path: Heartbea
   const proven = path.state === 'up' || path.echoedAt >= path.since;
   const is = usable && heard && echoed && proven ? 'up' : 'down';
   if (is !== path.state) {
-    const silent = now - path.silentFrom > timeoutMs / 2;
-    const cause =
-      is === 'up'
-        ? 'heard-both-ways'
-        : !usable
-          ? path.kind === 'serial'
-            ? 'no-line'
-            : 'no-nic'
-          : silent
-            ? 'silent'
-            : 'not-heard-there';
+    const cause = is === 'up' ? 'heard-both-ways' : causeOfPathDown(path, now, timeoutMs);
     setPathState(context, path, is, cause);
   }
   reviewAlarm(context, peer, path);
+}
+
+function causeOfPathDown(path: HeartbeatPathState, now: Ms, timeoutMs: Ms): Cause {
+  if (!path.usable) return path.kind === 'serial' ? 'no-line' : 'no-nic';
+  return now - path.silentFrom > timeoutMs / 2 ? 'silent' : 'not-heard-there';
 }
 
 function setPathState(
@@ -212,12 +207,8 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
   // at startup and after an interface failover.
   const isHeard = path.usable && now - path.heardAt <= pathTimeoutMs(env, peer, path);
   const awaitsCheck = isHeard && !isActiveHeartbeatPath(peer, path);
-  if (
-    sinceMs <=
-    (HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0)) *
-      env.cluster.timing.heartbeatMs
-  )
-    return;
+  const intervals = HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0);
+  if (sinceMs <= intervals * env.cluster.timing.heartbeatMs) return;
   raiseAlarm(context, key, 'path-down', { net, node, ...diagnosePath(context, peer, path) });
 }
 

@@ -70,9 +70,9 @@ export function diagnoseNic(evidence: NicEvidence, reachability: NicReachability
 function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachability): NicFinding {
   if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0))
     return 'undecided';
-  const third = missesWhatOthersReceive(evidence);
-  if (reachability.heardBy.length > 0 && third) return 'deaf';
-  if (reachability.heardBy.length === 0 && third && evidence.proven) return 'silent';
+  const othersReceive = missesWhatOthersReceive(evidence);
+  if (reachability.heardBy.length > 0 && othersReceive) return 'deaf';
+  if (reachability.heardBy.length === 0 && othersReceive && evidence.proven) return 'silent';
   if (evidence.target === 'unreachable') return 'unreachable';
   if (evidence.target === 'undecided') return 'undecided';
   if (reachability.heardBy.length > 0) return 'one-way';

@@ -154,8 +154,8 @@ export function startFullPollingOnSuspicion(
   const { env, now } = context;
   const { pollMs } = env.cluster.timing;
   if (net.polling === 'light') {
-    const close = now - net.leftFullAt < 50 * pollMs;
-    net.holdMs = nextBackOffMs(close ? net.holdMs : 0, 2 * pollMs, 50 * pollMs);
+    const followsClosely = now - net.leftFullAt < 50 * pollMs;
+    net.holdMs = nextBackOffMs(followsClosely ? net.holdMs : 0, 2 * pollMs, 50 * pollMs);
   }
   enterFullPolling(context, net, net.holdMs, cause, evidence);
 }
@@ -174,9 +174,12 @@ export function leaveFullPolling({ env, state, now, out }: HealthContext, net: N
   const pollerKey = nicKey(env.self.name, net.poller);
   for (const nic of nicsWithCarrier(state, net)) {
     for (const [key, heard] of Object.entries(nic.hears)) {
-      const own = key.startsWith(`${env.self.name}/`);
-      const counted = own ? nic.nic === net.poller || key === pollerKey : state.senders[key]?.poller === true;
-      if (counted && heard.at > recently) nic.expects[key] = dueAt;
+      const isLocalSender = key.startsWith(`${env.self.name}/`);
+      // In light polling, the local poller and its siblings hear each other, and every NIC hears the peers' pollers.
+      const keepsSending = isLocalSender
+        ? nic.nic === net.poller || key === pollerKey
+        : state.senders[key]?.poller === true;
+      if (keepsSending && heard.at > recently) nic.expects[key] = dueAt;
     }
   }
   net.checkDueAt = dueAt;

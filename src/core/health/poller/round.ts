@@ -129,6 +129,7 @@ function wakeFull(context: HealthContext, net: NetState): void {
     const before = out.length;
     const isUnsettled = evaluateNicHealthOnNet(context, net);
     if (isUnsettled) net.doubtUntil = Math.max(net.doubtUntil, now + (env.cluster.timing.pollMisses + 2) * fullMs);
+    // A new action, such as an entry in the event log, is the sign that a verdict has changed.
     if (out.length > before) handleNicHealthChange(context, net);
     net.checkDueAt = FAR_FUTURE;
   }

@@ -69,6 +69,7 @@ export function campaignIfDue(context: MembershipContextWithoutActions, mustNotL
   requestVotes(context, { pre: true, term: termOfNextElection(context, document), round });
 }
 
+/** Returns the candidacy whose votes may still arrive, even if the next pre-vote has begun. */
 function undecidedCandidacy({ election }: MembershipState): CandidateState | undefined {
   if (election.role === 'candidate') return election;
   return election.role === 'pre-candidate' ? election.candidacy : undefined;
@@ -79,9 +80,9 @@ function undecidedCandidacy({ election }: MembershipState): CandidateState | und
  * with slow disks and machines.
  */
 function retryMs({ env, state }: MembershipContextWithoutActions): Ms {
-  const promise = minElectionTimeoutMs(env);
-  const longest = Math.max(promise, env.cluster.timing.nodeTimeoutMs);
-  return Math.min(promise * RETRY_BACKOFF_FACTOR ** state.tries, longest);
+  const shortest = minElectionTimeoutMs(env);
+  const longest = Math.max(shortest, env.cluster.timing.nodeTimeoutMs);
+  return Math.min(shortest * RETRY_BACKOFF_FACTOR ** state.tries, longest);
 }
 
 /**
@@ -129,7 +130,7 @@ export function handleVoteRequest(context: MembershipContext, node: string, mess
   if (message.pre) return handlePreVoteRequest(context, node, message);
   const { term, version, storageId, round } = message;
   const candidate: Voter = { name: node, storageId };
-  const isMine = (voted: Voter | null): boolean => voted !== null && voterKey(voted) === voterKey(candidate);
+  const isCandidate = (voted: Voter | null): boolean => voted !== null && voterKey(voted) === voterKey(candidate);
   const reply = (yes: boolean): void =>
     enqueueMessage(state, node, {
       kind: 'reply',
@@ -140,7 +141,8 @@ export function handleVoteRequest(context: MembershipContext, node: string, mess
       round,
       ageMs: now - state.answeredAt,
     });
-  if (term < state.record.term || (term === state.record.term && !isMine(state.record.votedFor))) return reply(false);
+  if (term < state.record.term || (term === state.record.term && !isCandidate(state.record.votedFor)))
+    return reply(false);
   // Rule E5: while a coordinator is active, the request is refused without adopting its term. Rule P2: a voter without
   // state does not vote.
   if (hasActiveCoordinator(context) || state.record.document === null) return;
@@ -172,8 +174,10 @@ function handlePreVoteRequest(
     state.record.document !== null &&
     isUpToDate(state, version);
   if (yes && election.role === 'pre-candidate' && now - election.since < heartbeatMs / 2) {
+    // Both nodes have just begun to campaign. The newer cluster state wins, and then the name that sorts first.
     const order = compareVersions(version, clusterStateVersionInRecord(state.record));
-    if (order < 0 || (order === 0 && node > env.self.name)) yes = false;
+    const hasPrecedence = order < 0 || (order === 0 && node > env.self.name);
+    if (hasPrecedence) yes = false;
     else state.election = { role: 'follower' };
   }
   if (yes) postponeElectionUntil(state, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
@@ -195,15 +199,16 @@ export function handleVoteReply(context: MembershipContext, node: string, messag
   if (term > state.record.term) return followHigherTerm(context, term);
   const { election } = state;
   const voter = voterKey({ name: node, storageId });
+  const answeredCoordinatorAt = now - ageMs;
   if (pre) {
     if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
-    if (!yes && round > 0 && now - ageMs > state.heardAt + minElectionTimeoutMs(env))
-      state.peerAnsweredCoordinatorAt = now - ageMs;
+    if (!yes && round > 0 && answeredCoordinatorAt > state.heardAt + minElectionTimeoutMs(env))
+      state.peerAnsweredCoordinatorAt = answeredCoordinatorAt;
     return;
   }
   const candidacy = undecidedCandidacy(state);
   if (!yes || candidacy === undefined || term !== state.record.term) return;
-  candidacy.votes[voter] = Math.max(candidacy.votes[voter] ?? now - ageMs, now - ageMs);
+  candidacy.votes[voter] = Math.max(candidacy.votes[voter] ?? answeredCoordinatorAt, answeredCoordinatorAt);
   state.election = candidacy;
 }
 

@@ -134,13 +134,9 @@ export function sendDueAnnouncements(
     else {
       const mac = macOf(burst.nic, burst.address) ?? nic.mac;
       if (burst.rounds > 1 && burst.round === 0 && burst.form === 0) logAnnouncement(burst, mac, now, out);
-      const router = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
+      const isRouter = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
       const targets = targetsToAsk(env, burst);
-      const target = targets[burst.form - formCount(burst.address)];
-      const bytes =
-        target === undefined
-          ? buildFrame(burst.address, burst.form, mac, router)
-          : (ipFamily(target) === 4 ? arpRequest : neighborSolicitationFrame)(mac, burst.address, target);
+      const bytes = buildFrame(burst, targets, mac, isRouter);
       out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
       sent++;
       countSent(env, state, burst.net, now);
@@ -162,8 +158,17 @@ function targetsToAsk({ cluster, self }: NodeEnvironment, { net, address, round 
   return pingTargetsOf(cluster, self.name, net).flatMap((it) => (it.family === ipFamily(address) ? it.address : []));
 }
 
-function buildFrame(address: string, form: number, mac: string, router: boolean): Uint8Array {
-  if (ipFamily(address) === 6) return unsolicitedAdvertisement(mac, address, router);
+/** `form` counts the frames of a round: first each form of the announcement, and then a request to each target. */
+function buildFrame(
+  { address, form }: AnnouncementBurst,
+  targets: readonly string[],
+  mac: string,
+  isRouter: boolean,
+): Uint8Array {
+  const target = targets[form - formCount(address)];
+  if (target !== undefined)
+    return ipFamily(target) === 4 ? arpRequest(mac, address, target) : neighborSolicitationFrame(mac, address, target);
+  if (ipFamily(address) === 6) return unsolicitedAdvertisement(mac, address, isRouter);
   return form === 0 ? gratuitousArpRequest(mac, address) : gratuitousArpReply(mac, address);
 }
 

@@ -78,8 +78,8 @@ function leaveLossyNic(
 ): ActiveNicDecision | null {
   const cleaner = current.loss?.state === 'lossy' ? current.loss.cleaner : [];
   if (cleaner.length === 0 || net.outcomes.manual || context.state.locks[net.active]) return null;
-  const isBetter = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
-  const { best } = bestAlternativeNic(context, own, net.active, Infinity, isBetter);
+  const isClean = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
+  const { best } = bestAlternativeNic(context, own, net.active, Infinity, isClean);
   if (best === null) return null;
   const evidence = { [net.active]: healthWithReason(current), [best]: healthWithReason(context.verdict(best)) };
   return { do: 'switch', to: best, cause: current.reason === 'small-frames' ? 'small-frames' : 'lossy', evidence };

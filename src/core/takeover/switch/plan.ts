@@ -85,7 +85,9 @@ function addAddresses(plan: KernelChangePlan, input: AddressMovePlanInput): void
     const found = input.target.addresses.find((x) => addressKey(x) === addressKey(wanted));
     const dead = found !== undefined && hasFailedDad(found);
     const isDuplicate = duplicate.includes(address.local);
-    if (found && (!dead || (isDuplicate && !input.asksAgain))) continue;
+    if (found && !dead) continue;
+    // An address that another host also uses stays unusable until its duplicate address detection is repeated.
+    if (dead && isDuplicate && !input.asksAgain) continue;
     if (isDuplicate) wanted.flags &= ~IFA_F_NODAD;
     if (dead) plan.push({ do: 'delete-address', nic, address: found }, { do: 'add-address', nic, address: found });
     plan.push({ do: 'add-address', nic, address: wanted }, { do: 'delete-address', nic, address: wanted });
