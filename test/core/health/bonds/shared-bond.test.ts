@@ -77,3 +77,21 @@ test.each([
   fabric.run(5000);
   expect(fabric.hosts['alpha']!.state.nics['vlan7']!.bond!.ports[1]!.verdict).toEqual(verdict);
 });
+
+test.each([
+  { why: 'its ports can be tested', bond: {}, requested: ['eth1', 'eth0'] },
+  {
+    why: 'it has just lost its socket, and with it all evidence',
+    bond: { isUntestable: true as const },
+    requested: [],
+  },
+])('a bond whose target and backup fall silent requests $requested if $why', ({ bond, requested }) => {
+  const fabric = new BondedFabric();
+  fabric.observeBond({});
+  fabric.run(5000);
+  fabric.backupVlans = [];
+  fabric.observeBond(bond);
+  fabric.card('alpha/vlan7').dropOut = true;
+  fabric.run(5000);
+  expect(fabric.requestedPorts).toEqual(requested);
+});
