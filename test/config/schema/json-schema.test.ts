@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import Ajv from 'ajv';
+import { Ajv } from 'ajv';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildConfigJsonSchema } from '../../../src/config/schema/json-schema.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
-const validate = new Ajv().compile(buildConfigJsonSchema());
+const validate = new Ajv({ strictTypes: false }).compile(buildConfigJsonSchema());
 const samples = readdirSync('docs/samples').flatMap((name) => (name.endsWith('.yaml') ? `docs/samples/${name}` : []));
 
 test.each(['src/config/reference.yaml', ...samples])('the JSON schema accepts %s', (path) => {
