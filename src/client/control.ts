@@ -43,6 +43,15 @@ export class Refused extends Error {
   override readonly name = 'Refused';
 }
 
+/** After an upgrade of the files, a request can be newer than the batond that is still running. */
+function refusalOf(message: string): Refused {
+  const refusal = new Refused(message);
+  if (isUnknownField(refusal) || isUnknownRequest(refusal))
+    refusal.message +=
+      '\nbatond may still run an older version than this command. To upgrade it, run: systemctl restart batond';
+  return refusal;
+}
+
 type Sanitizer = <T>(answer: T) => T;
 
 type Unnumbered<T> = T extends { id: number } ? Omit<T, 'id'> : never;
@@ -227,7 +236,7 @@ export class Control {
         if (answer === undefined) await new Promise<void>((resolve) => (wake = resolve));
         else if (answer === null && this.#refusal !== undefined) throw new NoDaemon(this.#refusal);
         else if (answer === null || 'end' in answer) return;
-        else if ('error' in answer) throw new Refused(answer.error);
+        else if ('error' in answer) throw refusalOf(answer.error);
         else yield answer;
       }
     } finally {
@@ -257,7 +266,7 @@ export class Control {
       this.#send({ id, ...request });
     });
     if (answer === null) throw new NoDaemon(this.#refusal ?? 'batond closed the connection');
-    if ('error' in answer) throw new Refused(answer.error);
+    if ('error' in answer) throw refusalOf(answer.error);
     return answer;
   }
 

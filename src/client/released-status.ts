@@ -178,7 +178,7 @@ export function upgradeEvent<Entry extends JournalEntry>(entry: Entry): Entry {
 }
 
 /** Returns whether batond has refused a request because its version does not know it. */
-export const isUnknownRequest = ({ message }: Error): boolean => message.startsWith('ask must be one of');
+export const isUnknownRequest = ({ message }: Error): boolean => /^(?:request: )?ask must be one of/.test(message);
 
 /** Returns whether batond has refused a request because its version does not know one of the fields. */
 export const isUnknownField = ({ message }: Error): boolean => message.includes(' does not accept these fields: ');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/control.js';
 import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/client/document.js';
+import { ROOT_TOKEN_FILE_NAME } from '../../src/client/protocol.js';
 import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
 import type { OperatorRequest } from '../../src/core/request.js';
 import { emptyNodeStatus } from '../cli/bare-status.js';
@@ -97,6 +98,15 @@ describe('control socket', () => {
   it('the client receives the reason why a request was refused', async () => {
     const control = await Control.connect(runDir);
     await expect(control.ask({ ask: 'poll-now', net: 'nowhere' })).rejects.toThrow(new Refused('no such net'));
+    control.close();
+  });
+
+  it('a request or a field that batond does not know gets the advice to restart it', async () => {
+    const control = await Control.connect(runDir);
+    writeFileSync(join(runDir, ROOT_TOKEN_FILE_NAME), 'pass');
+    const newerPlan = { does: 'plan', text: 'cluster: shop', newer: true } as const;
+    await expect(control.file(runDir, newerPlan)).rejects.toThrow(/fields: newer\n.*systemctl restart batond$/);
+    await expect(control.ask({ ask: 'newer' } as unknown as OperatorRequest)).rejects.toThrow(/restart batond$/);
     control.close();
   });
 
