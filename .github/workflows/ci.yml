@@ -115,6 +115,12 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
+      - name: Extend the checksums to the manual and the images
+        run: |
+          sha256sum --check SHA256SUMS
+          rm SHA256SUMS
+          sha256sum -- * > "$RUNNER_TEMP/SHA256SUMS"
+          mv "$RUNNER_TEMP/SHA256SUMS" .
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' ./*
         env:
           GH_TOKEN: ${{ github.token }}
