@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
-import { whyKeepalivedUnavailable, withKeepalived, type KeepalivedTracking } from './keepalived.js';
+import { HIGHEST_PRIORITIES, whyKeepalivedUnavailable, withKeepalived, type KeepalivedTracking } from './keepalived.js';
 import { formatBenchTable, formatSpread } from './table.js';
 import { buildReadmeCluster, writePlainHaproxyConfig } from './web-scenarios.js';
 import { missingProgramHint, SITE_NODES, SITE_RESOURCE, withWebSite, type WebSiteFixture } from './web-site.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
-const SETUPS = ['baton', 'track_script', 'track_process'] as const;
+const SETUPS = ['baton', 'track_script', 'track_process', 'highest-priorities'] as const;
 const BUDGET_MS = 1000;
 const SETTLE_MS = 2000;
 /** The kills are spread evenly over this time, which is a multiple of every polling interval. */
@@ -23,7 +23,7 @@ type Setup = (typeof SETUPS)[number];
 /** The nodes share a process table, so each runs HAProxy under its own name. */
 const haproxyName = (node: string): string => `ha${process.pid}${node}`;
 
-function tracking(setup: Setup, node: string): KeepalivedTracking {
+function tracking(setup: 'track_script' | 'track_process', node: string): KeepalivedTracking {
   const definition =
     setup === 'track_script'
       ? `vrrp_script haproxy {\n  script "/usr/bin/pgrep -x ${haproxyName(node)}"\n}`
@@ -49,7 +49,9 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phaseMs: number
   if (setup === 'baton') return kill();
   const addresses = [SITE_RESOURCE.address];
   return withKeepalived(site.lab, SITE_NODES, DEFAULT_ADVERT_INTERVAL_S, addresses, kill, (node) =>
-    tracking(setup, node),
+    setup === 'highest-priorities'
+      ? { tracking: tracking('track_process', node), priorities: HIGHEST_PRIORITIES }
+      : { tracking: tracking(setup, node) },
   );
 }
 

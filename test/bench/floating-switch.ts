@@ -11,7 +11,13 @@ import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { waitUntil } from '../kit/wait.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
-import { advertIntervalSeconds, whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
+import {
+  advertIntervalSeconds,
+  HIGHEST_PRIORITIES,
+  whyKeepalivedUnavailable,
+  withKeepalived,
+  type KeepalivedNodeOptions,
+} from './keepalived.js';
 import { floatingAddresses, standbyNetwork } from './network.js';
 import {
   outageSince,
@@ -43,6 +49,7 @@ interface CarrierCase {
   cards: 'plain' | 'physical';
   /** Seconds between keepalived's advertisements. Absent in a case that measures baton. */
   advertisementS?: number;
+  keepalived?: Partial<KeepalivedNodeOptions>;
 }
 
 const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
@@ -57,6 +64,12 @@ const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
       advertisementS: advertIntervalSeconds(TIMING_PROFILES.default.nodeTimeoutMs),
     },
     { name: 'keepalived, default advert_int', cards: 'plain', advertisementS: 1 },
+    {
+      name: 'keepalived, heartbeat link and highest priorities',
+      cards: 'plain',
+      advertisementS: 1,
+      keepalived: { nic: 'hb0', addressNic: 'eth0', priorities: HIGHEST_PRIORITIES },
+    },
   ],
 };
 
@@ -106,8 +119,13 @@ async function measureOnce(bench: CarrierCase): Promise<Outages> {
   const lab = await startBenchLab(standbyNetwork(bench.cards, 'dual-stack'), false);
   try {
     if (bench.advertisementS === undefined) return await measureBaton(lab, bench);
-    return await withKeepalived(lab, NODES, bench.advertisementS, FLOATING, () =>
-      cutPrimary(lab, bench, () => isOwner(lab, 'beta')),
+    return await withKeepalived(
+      lab,
+      NODES,
+      bench.advertisementS,
+      FLOATING,
+      () => cutPrimary(lab, bench, () => isOwner(lab, 'beta')),
+      () => bench.keepalived ?? {},
     );
   } finally {
     await destroyLab(lab);

@@ -12,6 +12,8 @@ import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 /** The VRRP priorities by rank. A planned move applies a weight that drops the first node below the others. */
 const PRIORITIES = [181, 171, 161];
+/** After the master has resigned, a backup waits for its skew time, which these priorities make as short as possible. */
+export const HIGHEST_PRIORITIES = [254, 253];
 const MOVED_AWAY = -50;
 /**
  * The maximum number of addresses in a VRRP advertisement. The remaining addresses move with them without being
@@ -34,6 +36,10 @@ export interface KeepalivedNodeOptions {
   rank: number;
   /** The default is eth0. */
   nic?: string;
+  /** The interface of the addresses, if it is not the one that carries VRRP. keepalived then tracks it too. */
+  addressNic?: string;
+  /** Replaces the priorities by rank. */
+  priorities?: readonly number[];
   tracking?: KeepalivedTracking | undefined;
   /** Further lines of the VRRP instance. */
   settings?: string;
@@ -126,8 +132,10 @@ export class Keepalived {
   }
 
   #configuration(): string {
+    const { addressNic, priorities = PRIORITIES } = this.#place;
+    const device = addressNic === undefined ? '' : ` dev ${addressNic}`;
     const lines = (addresses: readonly string[]): string =>
-      addresses.map((text) => `    ${text}/${isIPv6(text) ? 128 : 32}`).join('\n');
+      addresses.map((text) => `    ${text}/${isIPv6(text) ? 128 : 32}${device}`).join('\n');
     // An advertisement holds addresses of only one family.
     const advertised = this.#addresses.filter((text) => !isIPv6(text)).slice(0, ADVERTISED_MAX);
     const excluded = this.#addresses.filter((text) => !advertised.includes(text));
@@ -144,7 +152,7 @@ vrrp_instance web {
   state BACKUP
   interface ${this.#place.nic ?? 'eth0'}
   virtual_router_id 51
-  priority ${PRIORITIES[this.#place.rank]}
+  priority ${priorities[this.#place.rank]}
   advert_int ${this.#intervalS}
   virtual_ipaddress {
 ${lines(advertised)}
@@ -164,7 +172,7 @@ export async function withKeepalived<T>(
   intervalS: number,
   addresses: readonly string[],
   measure: () => Promise<T>,
-  trackingOf?: (node: string) => KeepalivedTracking,
+  optionsOf?: (node: string) => Partial<KeepalivedNodeOptions>,
 ): Promise<T> {
   const folder = createTempDirectory('bench-keepalived');
   const daemons = nodes.map((node, rank) => {
@@ -173,7 +181,7 @@ export async function withKeepalived<T>(
       namespace: lab.namespaceOf(node),
       folder: join(folder, node),
       rank,
-      tracking: trackingOf?.(node),
+      ...optionsOf?.(node),
     };
     return new Keepalived(place, intervalS, addresses);
   });
