@@ -90,6 +90,7 @@ export function* generateGateTransactions(
     order = newer() ?? order;
     const { held, leaseEnd, relays = [] } = order;
     if (leaseEnd === null) break;
+    // The timeout starts when the kernel makes the write, which it does at the latest when the token expires.
     const forMs = leaseEnd - now() - tokenMs - SLACK_MS;
     if (forMs < REMAINDER_MIN_MS) return { ok: false, why: 'late' };
     if ((yield { do: 'act', held, relays, forMs }) === 'token-over') continue;

@@ -85,6 +85,14 @@ export interface NodeState {
 type StageContext<State> = Omit<takeover.TakeoverStageContext, 'state'> &
   Pick<NodeState, 'takeover'> & { state: State };
 
+/** The inputs that only add to a measurement, from which a timer draws the conclusion. */
+const MEASUREMENTS: ReadonlySet<Input['kind']> = new Set([
+  'port-frame-received',
+  'ping-answered',
+  'handshakes-watched',
+  'clients-counted',
+]);
+
 export class Node {
   readonly state: NodeState;
   /** The options that the node was created with. */
@@ -208,13 +216,20 @@ export class Node {
     const { state } = this;
     const out: Action[] = [];
     this.#observeHost(now, input, out);
-    if (!reachability.isProbeResult(input)) health.handleInput(this.#context(state.health, now, out), input);
-    this.#wasOnlyRecorded = this.#recordWithoutEvaluating(now, input, out);
-    if (this.#wasOnlyRecorded) return this.#dropUnsafeSends(out);
-    const hasEvaluated = membership.handleInput(this.#membershipContext(now, out), input);
+    if (reachability.isProbeResult(input))
+      reachability.recordProbeResult(this.#context(state.reachability, now, out), input);
+    else health.handleInput(this.#context(state.health, now, out), input);
+
+    // A poll, an ordinary heartbeat or a timer passes through all stages. Inputs that come in large numbers are only
+    // recorded, and evaluated together later.
+    const isPartOfBatch = this.#recordIfPartOfBatch(now, input, out);
+    this.#wasOnlyRecorded = isPartOfBatch || MEASUREMENTS.has(input.kind);
+    if (this.#wasOnlyRecorded) return this.#dropSendsFromMovedAddresses(out);
+
+    const membershipMayHaveChanged = membership.handleInput(this.#membershipContext(now, out), input);
     reachability.handleInput(this.#context(state.reachability, now, out), input);
-    placement.handleInput(this.#context(state.packages, now, out, hasEvaluated), input);
-    takeover.handleInput(this.#context(state.takeover, now, out, hasEvaluated), input);
+    placement.handleInput(this.#context(state.packages, now, out, membershipMayHaveChanged), input);
+    takeover.handleInput(this.#context(state.takeover, now, out, membershipMayHaveChanged), input);
     reconfig.handleInput(this.#context(state.change, now, out), input);
     return this.#finishActions(now, out);
   }
@@ -242,7 +257,7 @@ export class Node {
   #finishActions(now: Ms, actions: Action[]): Action[] {
     if (actions.length === 0) return actions;
     this.#announceDeparture(now, actions);
-    return this.#dropUnsafeSends(actions);
+    return this.#dropSendsFromMovedAddresses(actions);
   }
 
   #membershipContext(now: Ms, out: Action[]): membership.MembershipInputContext {
@@ -274,21 +289,16 @@ export class Node {
       : placement.coordinatorWork(this.#env, this.state.packages, now);
 
   /**
-   * Records the result of a probe, or an input that is part of a batch (`batching.ts`). Returns true if the evaluation can
-   * follow with the end of the batch or with the next heartbeat. No deadline is postponed, so a lease still ends on time.
+   * Records an input that is part of a batch (`batching.ts`). Returns true if the evaluation can follow with the end of the
+   * batch or with the next heartbeat. No deadline is postponed, so a lease still ends on time.
    */
-  #recordWithoutEvaluating(now: Ms, input: Input, out: Action[]): boolean {
+  #recordIfPartOfBatch(now: Ms, input: Input, out: Action[]): boolean {
     const { state } = this;
     const env = this.#env;
-    if (reachability.isProbeResult(input))
-      reachability.recordProbeResult(this.#context(state.reachability, now, out), input);
     if ('hasMore' in input) {
       if (input.kind !== 'check-answered') takeover.recordResult(this.#context(state.takeover, now, out), input);
       return true;
     }
-    if (input.kind === 'port-frame-received') return true;
-    if (input.kind === 'ping-answered' || input.kind === 'handshakes-watched' || input.kind === 'clients-counted')
-      return true;
     if (input.kind !== 'datagram-received' || env.mail.length > 0 || state.health.isRolledBack) return false;
     // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
     if (env.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
@@ -346,7 +356,7 @@ export class Node {
    * would still use the address that the NIC has just lost, send an ARP request first, and so teach the whole network
    * the wrong MAC. The second is frames from a MAC that a NIC no longer has, because another NIC may have it by now.
    */
-  #dropUnsafeSends(actions: Action[]): Action[] {
+  #dropSendsFromMovedAddresses(actions: Action[]): Action[] {
     const { moving } = this.state;
     for (const action of actions) {
       if (action.kind !== 'change-host') continue;

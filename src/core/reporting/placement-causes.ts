@@ -1,6 +1,7 @@
 /**
  * Lists the reasons why the coordinator places a package on a node, or leaves it where it is. A cause exists only by
- * having an entry here, and code that selects a class of causes reads a trait instead of listing them.
+ * having an entry here, and code that selects a class of causes reads a trait instead of listing them. `leaving.ts` has
+ * the policy by which each cause chooses a destination.
  */
 import type { MoveOrder } from '../request.js';
 
@@ -21,23 +22,6 @@ export interface CauseTraits {
   damping?: 'count' | 'limit' | 'node' | 'service';
   /** It comes from an operator's command rather than from a node's observed state. */
   isCommand?: true;
-  /** The package is stopped if it cannot go elsewhere. */
-  mustLeave?: true;
-  /**
-   * The worst destination that is better than staying, if it is not any usable node: a `healthy` one, or one that is healthy but
-   * `banned`.
-   */
-  accepts?: 'healthy' | 'banned';
-  /** If no node is healthy, they are retried in turn. By preference, two that always fail would keep a third from being tried. */
-  isRetriedInTurn?: true;
-  /** The package's own node also has a turn, even if the package may not fail over. */
-  isRetriedInPlace?: true;
-  /** The fault may be about to reach the other nodes too, so a destination must first show that it is spared. */
-  sharedFault?: 'network' | 'check';
-  /** The alarm that is raised if no other node is better. */
-  nowhereAlarm?: 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go';
-  /** The daemon of the package's node is about to exit. */
-  isNodeStopping?: true;
   /** The move leaves a working node, and can therefore take its time. */
   isRelayed?: true;
   /** The move is undone if clients cannot reach the package afterwards. */
@@ -61,23 +45,22 @@ export const PLACEMENT_CAUSES = {
     kind: 'planned',
     isMove: true,
     isCommand: true,
-    mustLeave: true,
     isRelayed: true,
     isReversible: true,
     order: 'node-halt',
   },
-  'node-removed': { kind: 'planned', isMove: true, isCommand: true, mustLeave: true },
-  'node-leaving': { kind: 'planned', isMove: true, isNodeStopping: true, isRelayed: true, order: 'stop' },
+  'node-removed': { kind: 'planned', isMove: true, isCommand: true },
+  'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop' },
   'node-left': { kind: 'planned', isMove: true, damping: 'limit' },
   failback: { kind: 'planned', isMove: true, damping: 'count', isRelayed: true, isReversible: true, order: 'failback' },
   /** The package's node loses frames on a client network, and another node does not. */
   'lossy-link': { kind: 'planned', isMove: true, isRelayed: true, isReversible: true },
   /** An operator has locked the package or its node. */
-  locked: { kind: 'planned', isMove: true, mustLeave: true, isHeld: true },
+  locked: { kind: 'planned', isMove: true, isHeld: true },
 
-  follows: { kind: 'for-another', isMove: true, mustLeave: true },
+  follows: { kind: 'for-another', isMove: true },
   /** The package moves away so that another package, which is down, can run on its node. */
-  'gives-way': { kind: 'for-another', isMove: true, damping: 'service', mustLeave: true },
+  'gives-way': { kind: 'for-another', isMove: true, damping: 'service' },
   /** The package moves so that the packages that depend on it can run too. */
   rallies: { kind: 'for-another', isMove: true, damping: 'service' },
 
@@ -86,36 +69,16 @@ export const PLACEMENT_CAUSES = {
   'no-answer': { kind: 'failure', isMove: true, damping: 'node' },
   /** The node sends heartbeats, but cannot write to its disk, which ends its lease. */
   'cannot-store': { kind: 'failure', isMove: true, damping: 'node' },
-  'net-down': {
-    kind: 'failure',
-    isMove: true,
-    damping: 'node',
-    sharedFault: 'network',
-    nowhereAlarm: 'net-down-nowhere-to-go',
-  },
-  /** The package's node keeps losing its lease. That is still better than a node on which the package has failed. */
-  'loses-lease': { kind: 'failure', isMove: true, damping: 'service', accepts: 'healthy' },
+  'net-down': { kind: 'failure', isMove: true, damping: 'node' },
+  /** The package's node keeps losing its lease. */
+  'loses-lease': { kind: 'failure', isMove: true, damping: 'service' },
   /** One of the package's health checks fails on its node and passes on another. */
-  'check-failed': {
-    kind: 'failure',
-    isMove: true,
-    damping: 'service',
-    accepts: 'banned',
-    sharedFault: 'check',
-    nowhereAlarm: 'check-failed-nowhere-to-go',
-  },
+  'check-failed': { kind: 'failure', isMove: true, damping: 'service' },
   /** One of the package's programs failed to start, stop or keep running on its node. */
-  'program-failed': {
-    kind: 'failure',
-    isMove: true,
-    damping: 'service',
-    mustLeave: true,
-    isRetriedInTurn: true,
-    isRetriedInPlace: true,
-  },
-  'not-started': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned', isRetriedInTurn: true },
+  'program-failed': { kind: 'failure', isMove: true, damping: 'service' },
+  'not-started': { kind: 'failure', isMove: true, damping: 'service' },
   /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
-  'probe-failed': { kind: 'failure', isMove: true, damping: 'service', accepts: 'banned' },
+  'probe-failed': { kind: 'failure', isMove: true, damping: 'service' },
   'moved-back': { kind: 'failure', isMove: true },
 
   'first-placement': { kind: 'planned', isMove: false },

@@ -5,7 +5,7 @@
  *
  * After the loss of a node, the package goes to the best healthy node among its others. `chooseBestNode` prefers a node
  * that passes its readiness tests and loses no frames, and then follows the configured priorities or order. If no healthy
- * node is left, the traits of the cause (`PLACEMENT_CAUSES`) say whether a worse node is better than staying.
+ * node is left, the policy of the cause says whether a worse node is better than staying.
  */
 import type { Reason } from '../../reporting/reason.js';
 import { findBlocker, packageNets, packageNetsDownOrUnknown } from '../candidates/eligibility.js';
@@ -26,15 +26,59 @@ import {
   type PackagePlacementInputs,
   type PlacementVerdict,
 } from '../verdict.js';
-import { causeTraits, type PlacementCause, type CauseTraits } from '../../reporting/placement-causes.js';
+import type { PlacementCause } from '../../reporting/placement-causes.js';
 import type { ClusterSnapshot } from '../state.js';
+
+interface DeparturePolicy {
+  /** What happens to a package that cannot go elsewhere. */
+  otherwise: 'stay' | 'stop' | 'stop-if-exclusive';
+  /** The worst node that is better than that. A `banned` node is healthy, but the package has failed there before. */
+  worstDestination: 'healthy' | 'banned' | 'unhealthy';
+  /** Which of the worse nodes is tried. `all-in-turn` includes the package's own, even if it may not fail over. */
+  retry: 'best' | 'others-in-turn' | 'all-in-turn';
+  /** A fault that may be about to reach the other nodes too, so that a destination must first show that it is spared. */
+  sharedFault: 'none' | 'network' | 'check';
+  /** The alarm that is raised if no other node is better. */
+  nowhereAlarm?: 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go';
+}
+
+/** The policy for a lost node, and for every other cause that `POLICIES` does not list. */
+const DEFAULT: DeparturePolicy = {
+  otherwise: 'stay',
+  worstDestination: 'unhealthy',
+  retry: 'best',
+  sharedFault: 'none',
+};
+const MUST_LEAVE: DeparturePolicy = { ...DEFAULT, otherwise: 'stop' };
+
+const POLICIES: Partial<Record<PlacementCause, DeparturePolicy>> = {
+  'net-down': { ...DEFAULT, sharedFault: 'network', nowhereAlarm: 'net-down-nowhere-to-go' },
+  'check-failed': {
+    ...DEFAULT,
+    worstDestination: 'banned',
+    sharedFault: 'check',
+    nowhereAlarm: 'check-failed-nowhere-to-go',
+  },
+  'probe-failed': { ...DEFAULT, worstDestination: 'banned' },
+  'not-started': { ...DEFAULT, worstDestination: 'banned', retry: 'others-in-turn' },
+  'program-failed': { ...MUST_LEAVE, retry: 'all-in-turn' },
+  // A node that keeps losing its lease is still better than one on which the package has failed.
+  'loses-lease': { ...DEFAULT, worstDestination: 'healthy' },
+  // Rule X3: a package with shared storage must stop while its daemon can still report that the storage is released.
+  'node-leaving': { ...DEFAULT, otherwise: 'stop-if-exclusive' },
+  'node-halted': MUST_LEAVE,
+  'node-removed': MUST_LEAVE,
+  locked: MUST_LEAVE,
+  follows: MUST_LEAVE,
+  'gives-way': MUST_LEAVE,
+};
 
 /** Why a package should leave its node, and what follows from that. */
 interface Departure {
   from: string;
   cause: PlacementCause;
   why: Reason[];
-  traits: CauseTraits;
+  policy: DeparturePolicy;
   /** The cause is a health check without which the package must not run. */
   failsRequiredCheck: boolean;
 }
@@ -53,13 +97,12 @@ export function decidePackageMoveOffNode(
   why: Reason[],
 ): PlacementVerdict {
   const { snapshot, candidate, allowed } = inputs;
-  const traits = causeTraits(cause);
-  const failsRequiredCheck = traits.sharedFault === 'check' && unmetRequiredCheck(snapshot, candidate, from) !== null;
-  const departure: Departure = { from, cause, why, traits, failsRequiredCheck };
+  const departure = describeDeparture(inputs, from, cause, why);
+  const { policy } = departure;
 
   if (!isPackageEnabled(inputs)) return stayOrStop(inputs, departure, [{ code: 'disabled' }]);
   const mayMove = canMoveAutomatically(inputs);
-  if (!mayMove && !traits.isRetriedInPlace)
+  if (!mayMove && policy.retry !== 'all-in-turn')
     return stayOrStop(inputs, departure, [{ code: 'no-failover', failover: candidate.failover }]);
 
   const others = mayMove ? allowed.filter((node) => node !== from) : [];
@@ -69,7 +112,7 @@ export function decidePackageMoveOffNode(
     const doubts = others.filter((node) => !spared.includes(node)).map((node) => whyNotSpared(inputs, departure, node));
     const obstacles: Reason[] = others.length === 0 ? [{ code: 'no-other-node' }] : [...chosen.why, ...doubts];
     const verdict = stayOrStop(inputs, departure, obstacles);
-    return traits.nowhereAlarm ? { ...verdict, alarm: traits.nowhereAlarm } : verdict;
+    return policy.nowhereAlarm ? { ...verdict, alarm: policy.nowhereAlarm } : verdict;
   }
 
   // A back-off delays repeated failovers. Returning a package to the node that still serves it is not a failover.
@@ -80,20 +123,36 @@ export function decidePackageMoveOffNode(
   return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
 }
 
+function describeDeparture(
+  { snapshot, candidate }: PackagePlacementInputs,
+  from: string,
+  cause: PlacementCause,
+  why: Reason[],
+): Departure {
+  let policy = POLICIES[cause] ?? DEFAULT;
+  const failsRequiredCheck = policy.sharedFault === 'check' && unmetRequiredCheck(snapshot, candidate, from) !== null;
+  if (failsRequiredCheck) policy = { ...policy, otherwise: 'stop', worstDestination: 'unhealthy' };
+  return { from, cause, why, policy, failsRequiredCheck };
+}
+
 /** Returns the verdict for a package that goes nowhere now. */
 function stayOrStop(
   { snapshot, candidate }: PackagePlacementInputs,
   departure: Departure,
   obstacles: Reason[],
 ): PlacementVerdict {
-  const { from, cause, traits, failsRequiredCheck } = departure;
+  const { from, cause, policy } = departure;
   const why = [...departure.why, ...obstacles];
-  if (traits.mustLeave || failsRequiredCheck) return { to: 'rest', cause, why };
-  // Rule X3: a package with shared storage must stop while its node can still report that the storage is released.
-  if (traits.isNodeStopping) return { to: candidate.exclusive ? 'rest' : 'as-is', cause, why };
-  if (snapshot.nodes[from]?.health !== 'alive') return { to: 'as-is', cause, why };
-  // The package can still run on its node. Naming that node cancels a stop that began as part of a move.
-  return { to: 'node', node: from, cause, why };
+  switch (policy.otherwise) {
+    case 'stop':
+      return { to: 'rest', cause, why };
+    case 'stop-if-exclusive':
+      return { to: candidate.exclusive ? 'rest' : 'as-is', cause, why };
+    case 'stay':
+      if (snapshot.nodes[from]?.health !== 'alive') return { to: 'as-is', cause, why };
+      // The package can still run on its node. Naming that node cancels a stop that began as part of a move.
+      return { to: 'node', node: from, cause, why };
+  }
 }
 
 /**
@@ -102,7 +161,7 @@ function stayOrStop(
  */
 function isSparedByFault(inputs: PackagePlacementInputs, departure: Departure, node: string): boolean {
   const { snapshot, candidate } = inputs;
-  switch (departure.traits.sharedFault ?? 'none') {
+  switch (departure.policy.sharedFault) {
     case 'none':
       return true;
     case 'network':
@@ -124,10 +183,10 @@ function isBetterThanStopping({ snapshot, candidate }: PackagePlacementInputs, n
   return unmetRequiredCheck(snapshot, candidate, node) === null;
 }
 
-function whyNotSpared({ snapshot, candidate }: PackagePlacementInputs, { traits }: Departure, node: string): Reason {
+function whyNotSpared({ snapshot, candidate }: PackagePlacementInputs, { policy }: Departure, node: string): Reason {
   const health = snapshot.nodes[node]?.health ?? 'unheard';
   if (health !== 'alive') return { code: 'node-health', node, health };
-  if (traits.sharedFault === 'check')
+  if (policy.sharedFault === 'check')
     return findCheckFailure(snapshot, candidate, node) ?? { code: 'checks-pending', node };
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
   if (down.length > 0) return { code: 'net-down', node, nets: down };
@@ -140,8 +199,8 @@ function chooseDestination(inputs: PackagePlacementInputs, departure: Departure,
   if (choice.node !== null) return choice;
   for (const snapshot of relaxedSnapshots(inputs.snapshot, departure)) {
     const relaxed = { ...inputs, snapshot };
-    if (departure.traits.isRetriedInTurn) choice = { node: nextNodeInTurn(relaxed, departure, nodes), why: choice.why };
-    else choice = chooseBestNode(relaxed, nodes);
+    if (departure.policy.retry === 'best') choice = chooseBestNode(relaxed, nodes);
+    else choice = { node: nextNodeInTurn(relaxed, departure, nodes), why: choice.why };
     if (choice.node !== null) break;
   }
   return choice;
@@ -151,9 +210,8 @@ function chooseDestination(inputs: PackagePlacementInputs, departure: Departure,
  * Returns views of the cluster that overlook ever more faults of a destination: first that the package has failed there
  * before (a ban), and then that the node is unhealthy.
  */
-function relaxedSnapshots(snapshot: ClusterSnapshot, { traits, failsRequiredCheck }: Departure): ClusterSnapshot[] {
-  const worstAccepted = failsRequiredCheck ? 'unhealthy' : (traits.accepts ?? 'unhealthy');
-  switch (worstAccepted) {
+function relaxedSnapshots(snapshot: ClusterSnapshot, { policy }: Departure): ClusterSnapshot[] {
+  switch (policy.worstDestination) {
     case 'healthy':
       return [];
     case 'banned':
@@ -166,13 +224,13 @@ function relaxedSnapshots(snapshot: ClusterSnapshot, { traits, failsRequiredChec
 /** Goes round the package's list of nodes, so that two preferred nodes that always fail do not keep a third from being tried. */
 function nextNodeInTurn(
   inputs: PackagePlacementInputs,
-  { from, traits }: Departure,
+  { from, policy }: Departure,
   others: readonly string[],
 ): string | null {
   const listed = inputs.candidate.nodes;
   const next = listed.indexOf(from) + 1;
   const inTurn = [...listed.slice(next), ...listed.slice(0, next)];
-  const eligible = traits.isRetriedInPlace ? [...others, from] : others;
+  const eligible = policy.retry === 'all-in-turn' ? [...others, from] : others;
   return inTurn.find((node) => eligible.includes(node) && findBlocker(inputs, node) === null) ?? null;
 }
 
