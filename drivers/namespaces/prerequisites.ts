@@ -29,7 +29,7 @@ export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableR
   if (unsupported.length > 0) return `the kernel lab has no stand-in for ${unsupported.join(', ')}. Use --on simulator`;
   if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
   if (!canCreateNamespaces())
-    return 'running on the kernel needs permission to create network namespaces with their own mounts, sysctls and IPv6. In a container, use docker run --privileged';
+    return 'running on the kernel needs permission to create network namespaces with their own mounts, processes, sysctls and IPv6. In a container, use docker run --privileged';
   const wanted = existsSync(proberExecutablePath()) ? PROGRAMS : { ...PROGRAMS, ...COMPILER };
   if (scenario === undefined) return missingProgramsMessage(wanted);
   return (
@@ -70,6 +70,8 @@ let found: boolean | undefined;
  */
 export function canCreateNamespaces(): boolean {
   if (process.getuid?.() !== 0) return false;
-  found ??= runToolSync('unshare', ['--mount', '--net', 'sh', '-c', PROBE_SCRIPT]).code === 0;
+  found ??=
+    runToolSync('unshare', ['--mount', '--net', '--pid', '--fork', '--uts', '--ipc', 'sh', '-c', PROBE_SCRIPT]).code ===
+    0;
   return found;
 }
