@@ -81,22 +81,29 @@ export function buildConnectivityMatrix(
     const peer = state.peers[node];
     return Math.max(state.sessions[node]?.acceptedAt ?? NEVER, peer?.health === 'alive' ? peer.since : NEVER);
   };
-  // Judges a remote NIC as of its last report: it was written at `said`, and the NIC last received from `of` at `at`.
-  const theirRelation = (by: NicKey, of: NicKey): ReceptionState => {
-    const report = net.reports[by];
+  // Judges a remote NIC as of the time at which its node wrote the entry about the sender.
+  const theirRelation = (receiver: NicKey, sender: NicKey): ReceptionState => {
+    const report = net.reports[receiver];
     if (report === undefined || report.at < freshAfter) return 'unknown';
-    const entry = receptionTimesInReport(report)[of];
+    const entry = receptionTimesInReport(report)[sender];
     if (entry === undefined) return 'unknown';
-    const { at, said } = entry;
-    if (said < report.at - TURNS_MAX * (isLight(by) ? env.cluster.timing.pollMs : fullMs)) return 'unknown';
-    const since = own[of]?.windowFrom ?? windowFrom;
+    const { at: lastHeardAt, said: writtenAt } = entry;
+    const entryLifetimeMs = TURNS_MAX * (isLight(receiver) ? env.cluster.timing.pollMs : fullMs);
+    const isEntryExpired = writtenAt < report.at - entryLifetimeMs;
+    if (isEntryExpired) return 'unknown';
+
+    const windowStart = own[sender]?.windowFrom ?? windowFrom;
+    const spanMs = spanOf(sender);
     // Reported times are off by the delay of the report, so half a poll interval is allowed for that.
-    if (said - at < spanOf(of) && at >= since - fullMs / 2) return 'hears';
+    const wasHeardInWindow = writtenAt - lastHeardAt < spanMs && lastHeardAt >= windowStart - fullMs / 2;
+    if (wasHeardInWindow) return 'hears';
+
     // A peer drops the frames of a restarted daemon until the two have come into contact.
-    if (own[of] && at < state.startedAt && said - contactSince(by) < spanOf(of)) return silence(of, false);
-    // Allow some slack, because a peer switches to fast polling only when our first fast poll reaches it, so its polls
-    // lag behind ours.
-    return silence(of, said - Math.max(at, since) >= spanOf(of) - fullMs / 4);
+    const isUnheardSinceOurStart = sender in own && lastHeardAt < state.startedAt;
+    const mayHaveDroppedOurFrames = isUnheardSinceOurStart && writtenAt - contactSince(receiver) < spanMs;
+    // A peer switches to fast polling only when our first fast poll reaches it, so its window may end a little early.
+    const wasSilentThroughout = writtenAt - Math.max(lastHeardAt, windowStart) >= spanMs - fullMs / 4;
+    return silence(sender, wasSilentThroughout && !mayHaveDroppedOurFrames);
   };
   const relation = (by: NicKey, of: NicKey): ReceptionState => {
     const nic = own[by];
@@ -113,9 +120,13 @@ export function buildConnectivityMatrix(
     const peer = state.peers[nodeOf(of)];
     return peer !== undefined && peer.paths.length > 0 && (peer.health !== 'alive' || now - peer.since < windowMs);
   };
-  const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean =>
-    by in own ||
-    (!wasAway(of) &&
-      receptionTimesInReport(net.reports[by]!)[of]!.at > (own[local]!.hears[of]?.at ?? NEVER) + fullMs / 2);
+  const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean => {
+    // Another local NIC is judged as of now, so only a remote one can describe a time before the sender fell silent.
+    if (by in own) return true;
+    if (wasAway(of)) return false;
+    const heardThereAt = receptionTimesInReport(net.reports[by]!)[of]!.at;
+    const heardHereAt = own[local]!.hears[of]?.at ?? NEVER;
+    return heardThereAt > heardHereAt + fullMs / 2;
+  };
   return { known, relation, heardOf, hasLaterFrame };
 }

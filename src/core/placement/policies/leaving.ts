@@ -32,8 +32,12 @@ import type { ClusterSnapshot } from '../state.js';
 interface DeparturePolicy {
   /** What happens to a package that cannot go elsewhere. */
   otherwise: 'stay' | 'stop' | 'stop-if-exclusive';
-  /** The worst node that is better than that. A `banned` node is healthy, but the package has failed there before. */
-  worstDestination: 'healthy' | 'banned' | 'unhealthy';
+  /**
+   * The worst node that is better than that. A `banned` node is healthy, but the package has failed there before. A
+   * `degraded` one fails an optional check or a readiness test, lags behind the cluster state or keeps losing its lease.
+   * A node whose network is down, or that fails a required check, is never chosen.
+   */
+  worstDestination: 'healthy' | 'banned' | 'degraded';
   /** Which of the worse nodes is tried. `all-in-turn` includes the package's own, even if it may not fail over. */
   retry: 'best' | 'others-in-turn' | 'all-in-turn';
   /** A fault that may be about to reach the other nodes too, so that a destination must first show that it is spared. */
@@ -45,7 +49,7 @@ interface DeparturePolicy {
 /** The policy for a lost node, and for every other cause that `POLICIES` does not list. */
 const DEFAULT: DeparturePolicy = {
   otherwise: 'stay',
-  worstDestination: 'unhealthy',
+  worstDestination: 'degraded',
   retry: 'best',
   sharedFault: 'none',
 };
@@ -115,9 +119,9 @@ export function decidePackageMoveOffNode(
     return policy.nowhereAlarm ? { ...verdict, alarm: policy.nowhereAlarm } : verdict;
   }
 
-  // A back-off delays repeated failovers. Returning a package to the node that still serves it is not a failover.
-  const cancelsMove = Boolean(snapshot.sourceNodes[candidate.name]);
-  const delay = cancelsMove ? null : explainFailoverDelay(inputs, cause, chosen.node);
+  // A back-off delays repeated failovers. Redirecting or canceling a move in progress is not another failover.
+  const isAlreadyMoving = Boolean(snapshot.sourceNodes[candidate.name]);
+  const delay = isAlreadyMoving ? null : explainFailoverDelay(inputs, cause, chosen.node);
   if (delay !== null) return { ...stayOrStop(inputs, departure, []), ...delay };
   if (chosen.node === from && !hasHalted(inputs, from)) return stayOrStop(inputs, departure, []);
   return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
@@ -131,7 +135,7 @@ function describeDeparture(
 ): Departure {
   let policy = POLICIES[cause] ?? DEFAULT;
   const failsRequiredCheck = policy.sharedFault === 'check' && unmetRequiredCheck(snapshot, candidate, from) !== null;
-  if (failsRequiredCheck) policy = { ...policy, otherwise: 'stop', worstDestination: 'unhealthy' };
+  if (failsRequiredCheck) policy = { ...policy, otherwise: 'stop', worstDestination: 'degraded' };
   return { from, cause, why, policy, failsRequiredCheck };
 }
 
@@ -208,7 +212,7 @@ function chooseDestination(inputs: PackagePlacementInputs, departure: Departure,
 
 /**
  * Returns views of the cluster that overlook ever more faults of a destination: first that the package has failed there
- * before (a ban), and then that the node is unhealthy.
+ * before (a ban), and then that the node is degraded.
  */
 function relaxedSnapshots(snapshot: ClusterSnapshot, { policy }: Departure): ClusterSnapshot[] {
   switch (policy.worstDestination) {
@@ -216,7 +220,7 @@ function relaxedSnapshots(snapshot: ClusterSnapshot, { policy }: Departure): Clu
       return [];
     case 'banned':
       return [snapshotIgnoringNodeBans(snapshot)];
-    case 'unhealthy':
+    case 'degraded':
       return [snapshotIgnoringNodeBans(snapshot), snapshotWithRelaxedEligibility(snapshot)];
   }
 }
