@@ -128,6 +128,7 @@ describe.skipIf(reason)(`changing the configuration ${reason ?? ''}`, () => {
       const next = write('beta', 'next.yaml', { console: { listen: '127.0.0.1:7780' } });
       expect(await baton('beta', `apply ${next} --no-rehearsal`)).toMatchObject({ code: 0 });
       await waitUntil('beta has written it', () => fileOn('beta').includes('7780'));
+      await waitUntil('the companion has started', companion);
       process.kill(Number(companion()), 'SIGKILL');
       await waitUntil('the alarm', async () => (await alarms())?.includes('companion'));
 
