@@ -115,10 +115,15 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   #failure: Error | null = null;
   #startTime = monotonicMs();
   readonly #isIsolated: boolean;
+  readonly #runsServices: boolean;
   #isolation: LabIsolation | undefined;
 
-  /** Scenarios run isolated from the host. Tests that exchange process IDs with a daemon cannot. */
-  constructor({ isIsolated = false } = {}) {
+  /**
+   * Scenarios run isolated from the host. Tests that exchange process IDs with a daemon cannot. Without `runsServices`,
+   * the ports of the packages stay free for the caller's own servers.
+   */
+  constructor({ isIsolated = false, runsServices = true } = {}) {
+    this.#runsServices = runsServices;
     this.#isIsolated = isIsolated;
   }
 
@@ -170,9 +175,11 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     await this.#setUpDaemons(scenario, wiring.nodes);
     if (this.#disks.length > 0) await this.#prepareDisks();
     this.#line = await EmulatedSerialLine.start(scenario, this.#prefix);
-    const services = new LabHttpServices(scenario, this.namespaceOf);
-    this.#services = services;
-    await Promise.all(wiring.nodes.map((node) => services.start(node)));
+    if (this.#runsServices) {
+      const services = new LabHttpServices(scenario, this.namespaceOf);
+      this.#services = services;
+      await Promise.all(wiring.nodes.map((node) => services.start(node)));
+    }
     await this.#startArbiter(scenario);
     await this.#startProbers(scenario, program);
     this.#ports = await SwitchPortObserver.start(
@@ -263,7 +270,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         ...(multicast?.from === name ? ['send', multicast.group, CLIENT_NIC] : []),
       ];
       this.#probers.push(await NetworkProbeProcess.start(program, this.namespaceOf(name), name, args));
-      this.#services!.startClient(name, client.probes);
+      this.#services?.startClient(name, client.probes);
     }
   }
 
@@ -504,7 +511,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     return async () => {
       await bootNode(wire, node, this.#scenario!);
       await daemon.emptyRunDirectory();
-      await this.#services!.start(node);
+      await this.#services?.start(node);
       await this.#startReceiver(this.#scenario!, await compileProber(), node);
       await daemon.start();
     };

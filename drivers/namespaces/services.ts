@@ -6,8 +6,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { floatingAddresses } from '../scenario/floating.js';
-import type { Package } from '../../src/config/cluster.js';
-import { servedPort, type WrittenCheck } from '../scenario/lab-checks.js';
+import type { HealthCheck, Package } from '../../src/config/cluster.js';
+import { localCheckPort } from '../scenario/lab-checks.js';
 import { parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
@@ -15,13 +15,13 @@ import type { UndoFault } from './wire-faults.js';
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));
 
-function writtenChecks({ cluster }: Scenario, name: string): WrittenCheck[] {
-  const packages = cluster['packages'] as Record<string, { checks?: WrittenCheck[] } | null>;
-  return packages[name]?.checks ?? [];
+/** Returns the port on which the lab can answer the health check. */
+function servedPort({ target }: HealthCheck): string | undefined {
+  return target.kind === 'dns' ? undefined : localCheckPort(target)?.toString();
 }
 
 /** Returns the package's declared TCP ports, or else the port of its first local health check that has no weight. */
-function clientPorts({ ports }: Package, checks: readonly WrittenCheck[]): string[] {
+function clientPorts({ ports, checks = [] }: Package): string[] {
   if (ports) return ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? String(port) : []));
   return checks.flatMap((check) => (check.weight === undefined ? (servedPort(check) ?? []) : [])).slice(0, 1);
 }
@@ -38,13 +38,11 @@ export class LabHttpServices {
 
   constructor(scenario: Scenario, namespaceOf: (node: string) => string) {
     const packages = parsedCluster(scenario.cluster)?.packages ?? [];
-    this.#ports = Object.fromEntries(packages.map(({ name }) => [name, writtenChecks(scenario, name).map(servedPort)]));
+    this.#ports = Object.fromEntries(packages.map(({ name, checks = [] }) => [name, checks.map(servedPort)]));
     this.#clientPorts = new Map(
       floatingAddresses(scenario).map((it) => [
         it.address,
-        packages
-          .filter(({ name }) => name === it.package)
-          .flatMap((pkg) => clientPorts(pkg, writtenChecks(scenario, pkg.name))),
+        packages.filter(({ name }) => name === it.package).flatMap(clientPorts),
       ]),
     );
     this.#namespaceOf = namespaceOf;

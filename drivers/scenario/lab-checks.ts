@@ -6,22 +6,8 @@ import { buildHealthCheckFromConfig, check as checkSchema } from '../../src/conf
 /** The ports of the stand-ins lie above the kernel's ephemeral ports, where services rarely listen. */
 const FIRST_STAND_IN_PORT = 61_100;
 
-export interface WrittenCheck {
-  tcp?: number | string;
-  http?: string;
-  weight?: number;
-}
-
-/**
- * Returns the port on which the lab answers the check. It answers only `tcp: PORT`, which every stand-in has, and a local
- * URL with an explicit port. Other forms leave the port free for a server that the scenario starts itself.
- */
-export function servedPort({ tcp, http = '' }: WrittenCheck): string | undefined {
-  return /^\d+$/.exec(String(tcp))?.[0] ?? /^http:\/\/(?:127\.0\.0\.1|localhost):(\d+)/.exec(http)?.[1];
-}
-
 /** Returns the port on the loopback interface to which the check connects, if it does. */
-function localCheckPort(target: CheckTarget): number | undefined {
+export function localCheckPort(target: CheckTarget): number | undefined {
   const endpoint = endpointOfCheck(target);
   return endpoint && loopbackAddresses(endpoint.host) ? endpoint.port : undefined;
 }

@@ -57,7 +57,6 @@ export function buildReadmeCluster(site: WebSiteFixture): Promise<void> {
 
 /** Runs HAProxy on both nodes and lets a health check decide which node has the address. */
 export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<string, OutagePhases>> {
-  // The check uses 127.0.0.2, where the lab provides no server of its own.
   const checks = [{ http: 'http://127.0.0.2:8404/health', every: '200ms', timeout: '500ms', fall: 2, rise: 1 }];
   await site.build({ checks, resources: [SITE_RESOURCE] });
   const config = site.write('haproxy.cfg', HAPROXY);

@@ -64,7 +64,7 @@ export function missingProgramHint(program: string, debian: string): string | nu
 }
 
 export class WebSiteFixture {
-  readonly lab = new NamespacesLab();
+  readonly lab = new NamespacesLab({ runsServices: false });
   readonly folder = createTempDirectory('site');
   readonly machines = new Map<string, IsolatedSystemd>();
   /** The client's Node script, which prints the time of each request that was served. */
