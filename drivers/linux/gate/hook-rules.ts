@@ -1,6 +1,6 @@
 /**
  * Defines the chains of `inet baton` that every packet traverses. A packet whose address is both held and leased takes
- * the fast path, which is one rule at each hook. The other packets of floating addresses go on to `rules.ts`.
+ * the fast path, which is one rule at each hook. The other packets of virtual IPs go on to `rules.ts`.
  *
  * A set lookup costs as much as a hook, so these rules depend on the configuration: a rule that cannot match is left
  * out, and a comparison that the kernel evaluates inline precedes each lookup.
@@ -11,6 +11,7 @@ import { goToCounters } from '../clients/rules.js';
 import { ipTextToBytes } from '../netlink/address-text.js';
 import type { NftChain } from '../netlink/nftables.js';
 import { NFT_META_KEY, type NftPayloadField } from '../netlink/nftables-expression.js';
+import { addressKeys } from './relay-rules.js';
 import { markResetAsPassed, ofUnknownConnection } from './reset-guard.js';
 import {
   accept,
@@ -36,7 +37,7 @@ import {
 } from './rule-parts.js';
 
 /**
- * The gate's lists from the configuration file: all floating addresses, this node's NICs on which they may be used, and
+ * The gate's lists from the configuration file: all virtual IPs, this node's NICs on which they may be used, and
  * the probe ports as decimal numbers.
  */
 export type GateConfigLists = Record<'floating' | 'nic' | 'probe', readonly string[]>;
@@ -73,12 +74,9 @@ export function resembles(address: NftPayloadField, keys: readonly Buffer[]): Ru
   ];
 }
 
-const keysOf = (floating: readonly string[], ip: IpFamily): Buffer[] =>
-  floating.flatMap((address) => ipTextToBytes(address) ?? []).filter(({ length }) => length === ip.addressBytes);
-
-/** Returns the families that have a floating address other than a link-local one. */
+/** Returns the families that have a virtual IP other than a link-local one. */
 export const familiesOf = ({ floating }: GateConfigLists): IpFamily[] =>
-  IP_FAMILIES.filter((ip) => keysOf(floating, ip).length > 0);
+  IP_FAMILIES.filter((ip) => addressKeys(floating, ip).length > 0);
 
 type HookRules = Record<'in' | 'local' | 'through' | 'out' | 'post', Rule[]>;
 
@@ -127,7 +125,7 @@ function guardLinkLocal(floating: readonly string[], address: NftPayloadField, n
 export function hookChains(lists: GateConfigLists, isCounting = false): NftChain[] {
   const { floating, probe } = lists;
   const families = familiesOf(lists);
-  const byFamily = families.map((ip) => rulesOfFamily(ip, keysOf(floating, ip), isCounting));
+  const byFamily = families.map((ip) => rulesOfFamily(ip, addressKeys(floating, ip), isCounting));
   const rulesAt = (hook: keyof HookRules): Rule[] => byFamily.flatMap((rules) => rules[hook]);
   return [
     { name: 'in', hook: HOOK.prerouting, priority: -400, rules: rulesAt('in') },
