@@ -41,12 +41,19 @@ interface Element {
   latest: Ms;
 }
 
+/** The totals of a UDP port, and the time at which they were read. */
+interface DatagramTotals {
+  attempts: number;
+  replies: number;
+  at: Ms;
+}
+
 export class TrafficReader {
   readonly #session = new NftablesSession('baton-clients');
   /** The last reading of each counter, by its name and key. */
   readonly #counters = new Map<string, Element>();
   /** The last reading of the counters of each watched UDP port, which never expire. */
-  #datagrams = new Map<PortKey, Record<'attempts' | 'replies', number>>();
+  #datagrams = new Map<PortKey, DatagramTotals>();
   #families: readonly IpFamily[] = [];
   #udpFamilies: readonly IpFamily[] = [];
   #lastDatagramAt: Ms = -Infinity;
@@ -70,7 +77,8 @@ export class TrafficReader {
     const udpPorts = watched.filter(isUdpPort);
     this.#families = families;
     this.#udpFamilies = families.filter((ip) => udpPorts.some((key) => isOfFamily(key, ip)));
-    this.#datagrams = new Map(udpPorts.map((key) => [key, this.#datagrams.get(key) ?? { attempts: 0, replies: 0 }]));
+    const zero = { attempts: 0, replies: 0, at: monotonicMs() };
+    this.#datagrams = new Map(udpPorts.map((key) => [key, this.#datagrams.get(key) ?? { ...zero }]));
   }
 
   /** Without traffic, it makes at most one request, and two more for each family with UDP ports. Throws `NetlinkError`. */
@@ -79,7 +87,8 @@ export class TrafficReader {
     const traffic = new Map<PortKey, PortTraffic>();
     if (startedAt < this.#quietUntil) return traffic;
     const families = await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName('recent'));
-    for (const ip of this.#udpFamilies) await this.#readDatagrams(ip, traffic);
+    for (const ip of this.#udpFamilies) await this.#readDatagrams(ip, startedAt, traffic);
+    for (const totals of this.#datagrams.values()) totals.at = startedAt;
     if (traffic.size > 0) this.#lastDatagramAt = startedAt;
     const isQuiet = families.length === 0 && startedAt - this.#lastDatagramAt > TIMEOUT_MS.recent;
     if (isQuiet) this.#quietUntil = startedAt + QUIET_MS;
@@ -96,13 +105,15 @@ export class TrafficReader {
     return elements.filter(({ earliest }) => earliest > since).map(({ key }) => key);
   }
 
-  async #readDatagrams(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
+  async #readDatagrams(ip: IpFamily, now: Ms, traffic: Map<PortKey, PortTraffic>): Promise<void> {
     for (const { set, counter } of DATAGRAM_COUNTERS)
       for (const { key, packets = 0 } of await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip))) {
         const port = fromDatagramKey(key.toString('hex'));
         const before = this.#datagrams.get(port);
         if (before === undefined) continue;
-        if (packets > before[counter]) trafficOf(traffic, port)[counter] = packets - before[counter];
+        // After a pause that a TCP counter would not outlast, the datagrams are of unknown age and prove nothing.
+        const isFresh = now - before.at < TIMEOUT_MS[counter];
+        if (isFresh && packets > before[counter]) trafficOf(traffic, port)[counter] = packets - before[counter];
         before[counter] = packets;
       }
   }

@@ -269,8 +269,23 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     for (const port of portsOf('a TCP service')) expect(summarize(readings, port)).toMatchObject(SERVED);
   });
 
+  it('old datagrams are not reported when the virtual IP returns, and new ones are', { tags: 'release' }, async () => {
+    const port = portsOf('single datagrams')[0]!;
+    const client: Client = { ...port, from: PREFIXES.IPv4 + HOST.clients[0], habit: 'once' };
+    watcher.drainMessages();
+    watcher.send({ ...SETTING.watch, addresses: [] });
+    await read(2);
+    await startClients([client]);
+    await sleep(SET_TIMEOUT_MS.attempts);
+    watcher.drainMessages();
+    watcher.send(SETTING.watch);
+    expect(summarize(await read(2), port)).toMatchObject(UNUSED);
+    await startClients([client]);
+    expect(summarize(await read(3), port)).toMatchObject(SERVED);
+  });
+
   it('the rules are removed at exit, and the lease continues', async () => {
-    watcher.send({});
+    watcher.send({ kind: 'release' });
     await watcher.next(({ kind }) => kind === 'released');
     expect(node.run('nft', 'list ruleset')).not.toContain('clients_');
     expect(node.run('nft', 'list set inet baton lease')).toContain('expires');

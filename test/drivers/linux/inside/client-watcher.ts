@@ -37,10 +37,12 @@ gate.onInput((input) => {
   if (input.kind === 'gate-lost') open();
 });
 open();
-new ClientWatcher(gate.clientRules, say).watch(watch);
+const watcher = new ClientWatcher(gate.clientRules, say);
+watcher.watch(watch);
 
 process.on('disconnect', () => process.exit(0));
-process.on('message', () => {
+process.on('message', (message: WatcherSetting['watch'] | { kind: 'release' }) => {
+  if (message.kind === 'watch-clients') return watcher.watch(message);
   gate.release();
   gate.settle(() => say({ kind: 'released' }));
 });
