@@ -24,7 +24,7 @@
         "drivers/linux/native/socket.c",
         "drivers/linux/native/socket-io.c",
         "drivers/linux/native/timer.c",
-        "drivers/linux/native/courier.c",
+        "drivers/linux/native/request-thread.c",
         "drivers/linux/native/crypto.c",
         "drivers/linux/native/later.c",
         "drivers/linux/native/spin.c",

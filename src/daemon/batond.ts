@@ -8,7 +8,7 @@
  *     ├─ companion process ── web console, metrics, notifications, drills, copies; if configured   (companion.ts)
  *     └─ engine ── state machine, packet and heartbeat sockets, timer, counters, state store, gate   (engine.ts)
  *          ├─ netlink worker ── rtnetlink, sysctls, run directory records   (drivers/linux/host-network/netlink-worker.ts)
- *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/native/courier.c)
+ *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/native/request-thread.c)
  *          └─ serial ── only if there is a serial line                      (drivers/linux/serial)
  */
 import type bunyan from 'bunyan';

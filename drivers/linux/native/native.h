@@ -62,7 +62,7 @@ static inline void call_back(napi_env env, napi_async_context context, napi_valu
 
 /* Each of these functions adds one C file's functions to the module's exports. */
 void define_socket(napi_env env, napi_value exports);
-void define_courier(napi_env env, napi_value exports);
+void define_request_thread(napi_env env, napi_value exports);
 void define_crypto(napi_env env, napi_value exports);
 void define_disk(napi_env env, napi_value exports);
 void define_spawn(napi_env env, napi_value exports);

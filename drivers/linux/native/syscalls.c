@@ -207,7 +207,7 @@ NAPI_MODULE_INIT() {
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
   define_socket(env, exports);
-  define_courier(env, exports);
+  define_request_thread(env, exports);
   define_crypto(env, exports);
   define_disk(env, exports);
   define_spawn(env, exports);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import type * as cases from '../inside/socket.js';
-import { startNetlinkRequestThread } from '../../../../drivers/linux/native/courier.js';
+import { startNetlinkRequestThread } from '../../../../drivers/linux/native/request-thread.js';
 import { AF, assembleBpf, ERRNO, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/native/socket.js';
 import { readBatch, readNames } from '../../../../drivers/linux/native/syscalls.js';
 import { openTimer } from '../../../../drivers/linux/native/timer.js';
@@ -57,23 +57,23 @@ it('a native polling tick with no changes to report does not block timers, immed
 it('the native netlink request thread accepts one request at a time and delivers its reply asynchronously', async () => {
   const socket = openSocket(AF.netlink, SOCK.raw, 0);
   const answers: (Buffer | number)[] = [];
-  const courier = startNetlinkRequestThread(socket, 'courier', (answer) => answers.push(answer));
+  const thread = startNetlinkRequestThread(socket, 'requests', (answer) => answers.push(answer));
   const request = encodeMessage(RTM_GETLINK, NLM_F_REQUEST, 7, encodeLinkByName('lo'));
-  courier.ask(request);
-  expect(() => courier.ask(request)).toThrow(/EBUSY/);
+  thread.ask(request);
+  expect(() => thread.ask(request)).toThrow(/EBUSY/);
   await expect.poll(() => answers.length).toBe(1);
   expect(decodeMessages(answers[0] as Buffer).map(({ sequence }) => sequence)).toEqual([7]);
   // This request is larger than the socket's buffer.
-  courier.ask(new Uint8Array(64 << 20));
+  thread.ask(new Uint8Array(64 << 20));
   await expect.poll(() => answers[1]).toBe(-ERRNO.EMSGSIZE);
-  courier.ask(request);
-  courier.close();
-  courier.close();
-  expect(() => courier.ask(request)).toThrow(/EBADF/);
+  thread.ask(request);
+  thread.close();
+  thread.close();
+  expect(() => thread.ask(request)).toThrow(/EBADF/);
   await sleep(20);
   expect(answers).toHaveLength(2);
   socket.close();
-  expect(() => startNetlinkRequestThread(socket, 'courier', () => undefined)).toThrow(/EBADF/);
+  expect(() => startNetlinkRequestThread(socket, 'requests', () => undefined)).toThrow(/EBADF/);
 });
 
 it('readNames resolves ifindexes to NIC names, and leaves unknown ones empty', () => {

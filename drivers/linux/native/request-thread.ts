@@ -1,4 +1,4 @@
-/** The TypeScript interface of `courier.c`. */
+/** The TypeScript interface of `request-thread.c`. */
 import { nativeAddon } from './addon.js';
 import type { NativeSocket } from './socket.js';
 
@@ -19,6 +19,6 @@ export interface NetlinkRequestThread {
 /** `name` is the thread name that ps shows. `answered` receives at most 64 KiB of complete messages, or -errno. */
 type Arguments = [socket: NativeSocket, name: string, answered: (answer: Buffer | number) => void];
 
-const addon = nativeAddon as { Courier: new (...args: Arguments) => NetlinkRequestThread };
+const addon = nativeAddon as { RequestThread: new (...args: Arguments) => NetlinkRequestThread };
 
-export const startNetlinkRequestThread = (...args: Arguments): NetlinkRequestThread => new addon.Courier(...args);
+export const startNetlinkRequestThread = (...args: Arguments): NetlinkRequestThread => new addon.RequestThread(...args);
