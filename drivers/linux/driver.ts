@@ -53,7 +53,7 @@ export interface LinuxDriverConfig {
 }
 
 export interface LinuxDriverOptions extends LinuxDriverConfig {
-  hands: NetlinkWorkerPort;
+  netlinkWorker: NetlinkWorkerPort;
   /**
    * The directory in which the node persists its term, vote and cluster state. It is absent if this cluster persists
    * none.
@@ -122,7 +122,7 @@ export class LinuxDriver implements Driver {
     this.#bondPorts = new BondPortSockets({
       take: (input) => this.#deliver(input),
       send: (ifindex, bytes) => this.#wire.outbox.addByIfindex(ifindex, bytes),
-      observe: (nics) => options.hands.post({ kind: 'observe', nics }),
+      observe: (nics) => options.netlinkWorker.post({ kind: 'observe', nics }),
       drop: (reason) => this.#drop(reason),
       enter: () => this.#beginBatch(),
       leave: () => this.#endBatch(),
@@ -180,7 +180,7 @@ export class LinuxDriver implements Driver {
     this.#options.agents?.onInput(receive);
     this.#serial?.onInput(receive);
     return new Promise((resolve) => {
-      this.#options.hands.onInput((input) => {
+      this.#options.netlinkWorker.onInput((input) => {
         this.#receive(input);
         if (!this.#isStarted) this.#begin();
         for (const waiting of early.splice(0)) this.#receive(waiting);
@@ -379,7 +379,7 @@ export class LinuxDriver implements Driver {
       case 'read-links':
       case 'read-neighbors':
       case 'set-active-port':
-        return this.#options.hands.post(action);
+        return this.#options.netlinkWorker.post(action);
       case 'send-datagram':
         if (action.mac) return this.#wire.outbox.add(action.nic, encodeHeartbeatFrame(action.mac, action.bytes));
         return this.#wire.datagrams.send(action.nic, action.from, action.to, action.bytes, action.confirms);
@@ -425,8 +425,8 @@ export class LinuxDriver implements Driver {
   }
 
   #flushWorkers(done: () => void): void {
-    const { hands, gate } = this.#options;
-    hands.settle(() => (gate ? gate.settle(() => this.#flushSerial(done)) : this.#flushSerial(done)));
+    const { netlinkWorker, gate } = this.#options;
+    netlinkWorker.settle(() => (gate ? gate.settle(() => this.#flushSerial(done)) : this.#flushSerial(done)));
   }
 
   /** Waits for the final messages to be sent over the serial line, but gives up if its device hangs. */

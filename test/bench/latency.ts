@@ -40,7 +40,7 @@ function callInNamespace<T>(file: string, name: string, ...args: unknown[]): T {
 function netlink(): Latency[] {
   type Samples = Record<'switches' | 'news', number[]>;
   type Dumps = Record<'all' | 'few', { ms: number }>;
-  const { switches, news } = callInNamespace<Samples>('drivers/linux/inside/hands-cases', 'latency', 40);
+  const { switches, news } = callInNamespace<Samples>('drivers/linux/inside/netlink-worker-cases', 'latency', 40);
   const { all, few } = callInNamespace<Dumps>('drivers/linux/inside/tables', 'manyRoutes', 5000);
   return [
     { what: 'move addresses and routes to another interface', samplesMs: switches, budgetMs: 500 },

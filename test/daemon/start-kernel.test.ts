@@ -53,7 +53,7 @@ describe.skipIf(!asRoot)('a daemon that starts (needs root: network namespaces)'
     const { control, pid } = await start(20);
     expect((await control.status()).status.nics).toHaveLength(20);
     const nameOf = (task: string) => readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim();
-    const hands = () => readdirSync(`/proc/${pid}/task`).filter((task) => nameOf(task) === 'baton-hands');
-    await waitUntil('the first threads are gone', () => hands().length === 1);
+    const netlinkThreads = () => readdirSync(`/proc/${pid}/task`).filter((task) => nameOf(task) === 'baton-hands');
+    await waitUntil('the first threads are gone', () => netlinkThreads().length === 1);
   });
 });

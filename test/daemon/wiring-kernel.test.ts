@@ -63,9 +63,9 @@ describe.skipIf(reason !== null)(`daemons with a package and an arbiter on the k
     const pid = /"pid":(\d+)/.exec(readFileSync(join(folder('alpha'), 'log'), 'utf8'))![1]!;
     const threads = (): string[] =>
       readdirSync(`/proc/${pid}/task`).map((task) => readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim());
-    const hands = ['baton-engine', 'baton-hands', 'baton-gate'];
+    const expected = ['baton-engine', 'baton-hands', 'baton-gate'];
     // A new thread has the name of its creator until it starts running.
-    await vi.waitFor(() => expect(threads()).toEqual(expect.arrayContaining(hands)), { timeout: 15_000 });
+    await vi.waitFor(() => expect(threads()).toEqual(expect.arrayContaining(expected)), { timeout: 15_000 });
   });
 
   it('both nodes and the arbiter store the cluster state durably', async () => {

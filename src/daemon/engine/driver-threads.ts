@@ -25,7 +25,7 @@ import { startBundledThread } from '../bundled.js';
 import type { EngineSettings } from './engine-port.js';
 
 export interface DriverThreads {
-  hands: NetlinkWorkerPort;
+  netlinkWorker: NetlinkWorkerPort;
   gate?: FirewallGateChannel;
   serial?: SerialThreadPort;
 }
@@ -37,7 +37,7 @@ export interface DriverThreads {
 export function startDriverThreads(
   settings: EngineSettings,
   self: ClusterNode,
-  hands: MessagePort,
+  netlinkWorkerPort: MessagePort,
   log: (text: string) => void,
   fail: (text: string) => void,
 ): DriverThreads {
@@ -45,8 +45,8 @@ export function startDriverThreads(
   const line = usesGate(cluster) && !settings.shadow ? new MessageChannel() : null;
   const workerConfig = netlinkWorkerConfig(settings, self);
   if (line) workerConfig.realServer = { floating: possibleRealServerAddresses(cluster), gate: line.port1 };
-  hands.postMessage(workerConfig, line ? [line.port1] : []);
-  const threads: DriverThreads = { hands: new WorkerPort(hands) };
+  netlinkWorkerPort.postMessage(workerConfig, line ? [line.port1] : []);
+  const threads: DriverThreads = { netlinkWorker: new WorkerPort(netlinkWorkerPort) };
   if (!usesGate(cluster) && !settings.shadow) threads.gate = new LeftoverGateRemover();
   if (line) {
     const gate = (threads.gate = new Gate({ ...gateConfig(cluster, self), ungated: settings.inherited ?? [] }));
@@ -98,7 +98,7 @@ export interface NodeConfigView {
  * in a write that the state machine requests under the new configuration.
  */
 export function applyConfigToThreads(
-  { hands, gate }: DriverThreads,
+  { netlinkWorker, gate }: DriverThreads,
   before: NodeConfigView,
   next: NodeConfigView,
   then: () => void,
@@ -107,7 +107,7 @@ export function applyConfigToThreads(
   const finish = (): void => {
     const { cluster, self } = next;
     gate?.post({ kind: 'mind-file', ...data });
-    hands.post({
+    netlinkWorker.post({
       kind: 'watch-file',
       nics: [...data.nics],
       peers: peerAddresses(cluster, self),

@@ -8,22 +8,22 @@ import { startBundledThread } from '../bundled.js';
 
 export class DaemonThreads {
   readonly engine: Worker;
-  readonly hands: Worker;
+  readonly netlinkWorker: Worker;
   /** Resolves when either thread fails, with that thread's name and error. */
   readonly failure: Promise<{ thread: string; error: Error }>;
 
   constructor() {
     const { port1, port2 } = new MessageChannel();
     this.engine = startBundledThread('engine', { workerData: port1, transferList: [port1] });
-    this.hands = startBundledThread('hands', { workerData: port2, transferList: [port2] });
+    this.netlinkWorker = startBundledThread('hands', { workerData: port2, transferList: [port2] });
     this.failure = new Promise((resolve) => {
-      for (const thread of ['engine', 'hands'] as const)
-        this[thread].on('error', (error) => resolve({ thread, error }));
+      this.engine.on('error', (error) => resolve({ thread: 'engine', error }));
+      this.netlinkWorker.on('error', (error) => resolve({ thread: 'hands', error }));
     });
   }
 
   terminate(): void {
     void this.engine.terminate();
-    void this.hands.terminate();
+    void this.netlinkWorker.terminate();
   }
 }

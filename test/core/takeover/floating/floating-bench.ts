@@ -91,7 +91,7 @@ export class FloatingBench {
   readonly orders: string[] = [];
   readonly pendingChanges: Extract<Action, { kind: 'change-host' }>[] = [];
   readonly gateOrders: GateOrder[] = [];
-  handsIdle = true;
+  netlinkWorkerIdle = true;
   gateIdle = true;
   /** The addresses that the model gate currently allows, and until when. */
   gate: { held: string[]; leaseEnd: Ms | null } = { held: [], leaseEnd: null };
@@ -257,11 +257,11 @@ export class FloatingBench {
   /** Lets the netlink worker and the gate process their queues, unless they are paused. */
   work(): void {
     for (let i = 0; i < 1000; i++) {
-      if (this.handsIdle && this.pendingChanges.length > 0) this.change();
+      if (this.netlinkWorkerIdle && this.pendingChanges.length > 0) this.change();
       else if (this.gateIdle && this.gateOrders.length > 0) this.writeGate();
       else return;
     }
-    throw new Error('the hands are never done');
+    throw new Error('the netlink worker is never done');
   }
 
   private perform(action: Action): void {

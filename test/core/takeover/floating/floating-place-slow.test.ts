@@ -31,7 +31,7 @@ describe('floating addresses during an interface failover', () => {
     const bench = running();
     bench.orders.length = 0;
     bench.frames.length = 0;
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.kernel.nics['eth0']!.carrier = false;
     bench.health('eth0', 'down', 'carrier');
     bench.observe();
@@ -43,7 +43,7 @@ describe('floating addresses during an interface failover', () => {
       'delete-address eth0',
     ]);
     expect(bench.orders.filter((x) => x.startsWith('gate'))).toEqual([]);
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.work();
     expect(bench.addresses('eth0')).toEqual([]);
     expect(bench.addresses('eth1')).toEqual(BOTH);
@@ -133,11 +133,11 @@ describe('changes to floating addresses by other programs', () => {
     const bench = new FloatingBench().start();
     for (let i = 0; i < 3; i++) {
       bench.kernel.apply(byHand(FLOATING_V4));
-      bench.handsIdle = false;
+      bench.netlinkWorkerIdle = false;
       bench.observe();
       expect(bench.job().held).toBe(true);
       expect(bench.answersClients(FLOATING_V4)).toBe(false);
-      bench.handsIdle = true;
+      bench.netlinkWorkerIdle = true;
       bench.work();
       bench.pass(2000);
       expect(bench.addresses()).toEqual([]);

@@ -123,11 +123,11 @@ describe('floating addresses across a daemon restart', () => {
     bench.grant({ web: 5, mail: 6 });
     bench.start();
     bench.orders.length = 0;
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.grant({ mail: 6 });
     expect(bench.orders).toEqual([`delete-address eth0 ${FLOATING_V4}`]);
     expect(bench.job('web').held).toBe(true);
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.work();
     expect(bench.orders.slice(1)).toEqual(['gate 10.77.0.101']);
     expect(bench.job('web')).toMatchObject({ state: 'halted', held: false });
@@ -163,9 +163,9 @@ describe('floating addresses across a daemon restart', () => {
 
   it('N7: if the daemon is killed before a queued address change is applied, the next run finds the true state by observing the host', () => {
     const bench = new FloatingBench().start();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.grant({ web: 5 });
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.start();
     expect(bench.job()).toMatchObject({ state: 'halted', held: false });
     bench.grant({ web: 5 });
@@ -243,10 +243,10 @@ describe('fence modes and address lifetimes', () => {
 
   it("only one renewal of an address's lifetime is queued while the netlink thread is slow", () => {
     const bench = running();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.pass(15_000);
     expect(bench.pendingChanges).toHaveLength(1);
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.work();
     expect(bench.job()).toMatchObject({ state: 'running', held: true });
   });

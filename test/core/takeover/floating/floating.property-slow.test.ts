@@ -17,7 +17,7 @@ type Event =
   | { do: 'grant'; names: string[] }
   | { do: 'renew' | 'lose' | 'halt' | 'change' | 'gate' | 'restart' | 'cut' | 'heal' | 'flush' | 'observe' }
   | { do: 'elsewhere'; name: string }
-  | { do: 'idle'; hands: boolean; gate: boolean }
+  | { do: 'idle'; netlinkWorker: boolean; gate: boolean }
   | { do: 'pass'; ms: number }
   | { do: 'refuse'; verb: KernelNetworkChange['do'] | null; gate: boolean }
   | { do: 'tamper'; address: string; adds: boolean; nic: string };
@@ -32,7 +32,10 @@ const event: fc.Arbitrary<Event> = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('elsewhere' as const), name }) },
-  { weight: 3, arbitrary: fc.record({ do: fc.constant('idle' as const), hands: fc.boolean(), gate: fc.boolean() }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({ do: fc.constant('idle' as const), netlinkWorker: fc.boolean(), gate: fc.boolean() }),
+  },
   { weight: 4, arbitrary: fc.record({ do: fc.constant('pass' as const), ms: fc.integer({ min: 1, max: 1500 }) }) },
   {
     weight: 1,
@@ -105,7 +108,7 @@ class RandomRun {
       case 'observe':
         return stand.observe();
       case 'idle':
-        stand.handsIdle = event.hands;
+        stand.netlinkWorkerIdle = event.netlinkWorker;
         stand.gateIdle = event.gate;
         return stand.work();
       case 'pass':
@@ -182,7 +185,7 @@ class RandomRun {
     const { stand } = this;
     stand.refuses = () => false;
     stand.gateAnswer = () => ({ ok: true });
-    stand.handsIdle = true;
+    stand.netlinkWorkerIdle = true;
     stand.gateIdle = true;
     stand.work();
     stand.kernel.nics['eth0']!.carrier = true;

@@ -12,7 +12,7 @@ function running(options = {}): FloatingBench {
 describe('taking over floating addresses', () => {
   it('after startup, a package whose addresses are not on the host is reported as stopped and released', () => {
     const bench = new FloatingBench();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     const { jobs } = bench.env;
     bench.start();
     expect(jobs['web']).toMatchObject({ state: 'halted', held: false });
@@ -41,7 +41,7 @@ describe('taking over floating addresses', () => {
 
   it('N4: the firewall update and the virtual IP additions are requested together, and the announcement waits for both', () => {
     const bench = new FloatingBench().start();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.gateIdle = false;
     bench.orders.length = 0;
     bench.grant({ web: 5 });
@@ -63,7 +63,7 @@ describe('taking over floating addresses', () => {
 
   it('N4: nothing is announced while the firewall allows the virtual IPs but they are not added yet', () => {
     const bench = new FloatingBench().start();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.grant({ web: 5 });
     expect(bench.gate.held).toEqual(BOTH);
     expect(bench.job().state).toBe('starting');
@@ -93,10 +93,10 @@ describe('taking over floating addresses', () => {
   it('taking over 500 addresses needs one netlink batch and one firewall update, and the announcements are sent in batches', () => {
     const many = Array.from({ length: 500 }, (_, i) => `10.77.${1 + (i >> 8)}.${i & 255}`);
     const bench = new FloatingBench({ packages: [packageWithAddresses('web', ...many)] }).start();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.grant({ web: 5 });
     expect(bench.pendingChanges.map(({ steps }) => steps.length)).toEqual([500]);
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.work();
     const from = bench.now;
     bench.pass(20);
@@ -228,7 +228,7 @@ describe('floating addresses and the lease', () => {
 describe('releasing floating addresses', () => {
   it('S11: a package that is allowed again while it is stopping finishes the stop before it starts', () => {
     const bench = running();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.gateIdle = false;
     bench.halt();
     bench.grant({ web: 5 });
@@ -236,7 +236,7 @@ describe('releasing floating addresses', () => {
     bench.change();
     bench.writeGate();
     expect(bench.job().state).toBe('halted');
-    bench.handsIdle = true;
+    bench.netlinkWorkerIdle = true;
     bench.gateIdle = true;
     expect(bench.state.floating.lookAt).toBe(bench.now);
     bench.wake();
@@ -246,7 +246,7 @@ describe('releasing floating addresses', () => {
 
   it('N5: a package is reported as released only after its addresses are blocked in the firewall and removed', () => {
     const bench = running();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.gateIdle = false;
     bench.orders.length = 0;
     bench.halt();
@@ -265,7 +265,7 @@ describe('releasing floating addresses', () => {
 
   it('N5: a package is not reported as released while its addresses are blocked in the firewall but still configured', () => {
     const bench = running();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.halt();
     expect(bench.gate.leaseEnd).toBeNull();
     expect(bench.job().held).toBe(true);
@@ -274,7 +274,7 @@ describe('releasing floating addresses', () => {
   it('N5: an acknowledged address deletion releases the package without a new host observation, but a refused one does not', () => {
     const observedStates = (refused: string | null): string[] => {
       const bench = running();
-      bench.handsIdle = false;
+      bench.netlinkWorkerIdle = false;
       bench.refuses = (step) => step.do === 'delete-address' && step.address.local === refused;
       bench.halt();
       const seen: string[] = [];
@@ -294,7 +294,7 @@ describe('releasing floating addresses', () => {
     bench.halt();
     expect(bench.job().held).toBe(false);
     const address = { family: 4, local: FLOATING_V4, prefixLength: 32, scope: 0, flags: 0x202 } as const;
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.kernel.apply({ do: 'add-address', nic: 'eth0', address });
     bench.observe();
     expect(bench.job()).toMatchObject({ state: 'halted', held: true });
@@ -305,7 +305,7 @@ describe('releasing floating addresses', () => {
 
   it('N5: an address that is still being added is reported as in use', () => {
     const bench = new FloatingBench().start();
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.grant({ web: 5 });
     bench.halt();
     expect(bench.addresses()).toEqual([]);

@@ -56,7 +56,7 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
       const before = left(end);
       if (!hasProtocols) forgetProtocols(before.kernel);
       const bench = next(before, undefined, hasRecord ? before.run : null);
-      bench.handsIdle = false;
+      bench.netlinkWorkerIdle = false;
       bench.start();
       bench.grant({ web: 6 });
       expect(bench.orders.filter((order) => order.startsWith('delete'))).toEqual([
@@ -64,7 +64,7 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
         `delete-address eth0 ${FLOATING_V6}`,
       ]);
       expect(bench.orders.filter((order) => order.startsWith('gate'))).toEqual([]);
-      bench.handsIdle = true;
+      bench.netlinkWorkerIdle = true;
       bench.work();
       expect(bench.orders.at(-1)).toBe(`gate ${OTHER}`);
       bench.pass(5000);
@@ -78,7 +78,7 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
   it('the macvlan of an obsolete address with a virtual MAC is deleted before the firewall is updated', () => {
     const bench = new FloatingBench({ packages: [packageWithAddresses('web', OTHER)] });
     bench.kernel.nics['eth0']!.children.push('baton-0123abcd');
-    bench.handsIdle = false;
+    bench.netlinkWorkerIdle = false;
     bench.start();
     bench.grant({ web: 6 });
     expect(bench.orders.filter((order) => /macvlan|gate/.test(order))).toEqual(['delete-macvlan baton-0123abcd ']);
@@ -118,10 +118,10 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
     (_, packages) => {
       const before = left('killed');
       const bench = new FloatingBench({ packages, fence: 'none' }, before.kernel);
-      Object.assign(bench, { now: before.now, gate: before.gate, run: before.run, handsIdle: false });
+      Object.assign(bench, { now: before.now, gate: before.gate, run: before.run, netlinkWorkerIdle: false });
       bench.start();
       expect(bench.orders.filter((order) => order.startsWith('gate'))).toEqual([]);
-      bench.handsIdle = true;
+      bench.netlinkWorkerIdle = true;
       bench.work();
       expect(bench.orders.filter((order) => order.startsWith('gate'))).toEqual(['gate closed']);
     },
@@ -130,11 +130,11 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
   it('the run directory lists obsolete addresses until they are removed, in case the daemon is killed first', () => {
     const before = left('killed');
     const second = next(before);
-    second.handsIdle = false;
+    second.netlinkWorkerIdle = false;
     second.start();
     const { floating } = (second.run as { switch: SavedNicFailoverState }).switch;
     expect(floating!.addresses).toEqual([`${OTHER}/32`, `${FLOATING_V4}/32`, `${FLOATING_V6}/128`]);
-    second.handsIdle = true;
+    second.netlinkWorkerIdle = true;
     second.work();
     expect((second.run as { switch: SavedNicFailoverState }).switch.floating!.addresses).toEqual([`${OTHER}/32`]);
   });

@@ -58,7 +58,7 @@ describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send 
     "an interface failover removes a macvlan's address first if the NIC lost its carrier, and last if it only stopped receiving (%s: removed %s)",
     (reason, when) => {
       const { stand, macvlan } = benchWithMacvlan();
-      stand.handsIdle = false;
+      stand.netlinkWorkerIdle = false;
       stand.grant({ web: 5 });
       stand.orders.length = 0;
       stand.health('eth0', 'down', reason);
@@ -75,7 +75,7 @@ describe('a macvlan in use', () => {
 
   it('a macvlan is recreated when the name of its parent NIC has passed to another device', () => {
     const { stand, macvlan, host } = benchWithMacvlan();
-    stand.handsIdle = false;
+    stand.netlinkWorkerIdle = false;
     stand.orders.length = 0;
     host[macvlan] = { ...host[macvlan]!, below: 'lan9', addresses: [] };
     stand.grant({ web: 5 });
@@ -86,7 +86,7 @@ describe('a macvlan in use', () => {
     const { stand, macvlan, host } = benchWithMacvlan();
     stand.grant({ web: 5 });
     stand.pass(5000);
-    stand.handsIdle = false;
+    stand.netlinkWorkerIdle = false;
     stand.orders.length = 0;
     host[macvlan] = { ...host[macvlan]!, admin: false };
     stand.state.floating.lookAt = stand.now;
@@ -104,7 +104,7 @@ it.each<[string, string, boolean]>([
     const { stand, macvlan, host } = benchWithMacvlan();
     host[macvlan] = { ...host[macvlan]!, mac };
     Object.assign(stand.state.floating.macvlans[macvlan]!, { settled: 0, change: 99 });
-    stand.handsIdle = false;
+    stand.netlinkWorkerIdle = false;
     stand.orders.length = 0;
     stand.grant({ web: 5 });
     expect(!stand.orders.includes(`delete-address ${macvlan} ${FLOATING_V4}`)).toBe(stays);

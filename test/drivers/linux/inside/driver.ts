@@ -44,14 +44,14 @@ class MemoryPort<A, I> implements ThreadPort<A, I> {
 const block = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 function open(pollMs = 100, more: Partial<LinuxDriverOptions> = {}) {
-  const hands = new MemoryPort<NetlinkWorkerAction, NetlinkWorkerInput>();
+  const netlinkWorker = new MemoryPort<NetlinkWorkerAction, NetlinkWorkerInput>();
   const inputs: Input[] = [];
   const local: string[] = [];
   let during: ((input: Input) => void) | undefined;
   const driver = new LinuxDriver({
     self: { name: 'alpha', nets: [{ net: 'public', primary: 'eth0', standby: ['eth1'], addresses: [] }] },
     timing: { pollMs, carrierPollMs: 10 },
-    hands,
+    netlinkWorker,
     local: (action) => local.push(action.kind),
     ...more,
   });
@@ -60,10 +60,10 @@ function open(pollMs = 100, more: Partial<LinuxDriverOptions> = {}) {
     during?.(input);
   });
   const start = async (): Promise<void> => {
-    hands.say({ kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 0 });
+    netlinkWorker.say({ kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 0 });
     await opened;
   };
-  return { hands, inputs, local, driver, start, during: (f: (input: Input) => void) => (during = f) };
+  return { netlinkWorker, inputs, local, driver, start, during: (f: (input: Input) => void) => (during = f) };
 }
 
 const kinds = (inputs: Input[]): string[] => inputs.map(({ kind }) => kind);
@@ -119,10 +119,13 @@ export async function stall() {
 export async function bursts(of: 'frames' | 'datagrams') {
   ip('address add 10.7.0.1/24 dev eth0');
   const addresses = [{ address: '10.7.0.1', nics: ['eth0'] }];
-  const { driver, hands, inputs, start } = open(1000, { heartbeat: { port: 7789, addresses }, realTime: false });
+  const { driver, netlinkWorker, inputs, start } = open(1000, {
+    heartbeat: { port: 7789, addresses },
+    realTime: false,
+  });
   await start();
   const observed = { nic: 'eth0', ifindex: readIfindex('eth0'), addresses: [{ local: '10.7.0.1' }] };
-  hands.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
+  netlinkWorker.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
   const action: Action =
     of === 'frames'
       ? { kind: 'send-frame', nic: 'eth0', bytes: numberedFrame(1) }
@@ -185,7 +188,7 @@ export async function flood() {
 
 /** Records where each action is dispatched, to show that `exit` waits for the netlink worker and is performed last. */
 export async function performing() {
-  const { driver, hands, local, inputs, start, during } = open();
+  const { driver, netlinkWorker, local, inputs, start, during } = open();
   await start();
   let depth = 0;
   let nested = 0;
@@ -193,11 +196,11 @@ export async function performing() {
     if (depth > 0) nested++;
     depth++;
     // An observation that arrives while an input is being handled must be delivered after that input, not nested in it.
-    if (inputs.length === 1) hands.say({ kind: 'host-observed', nics: [], missing: ['eth9'] });
+    if (inputs.length === 1) netlinkWorker.say({ kind: 'host-observed', nics: [], missing: ['eth9'] });
     depth--;
   });
   inputs.length = 0;
-  hands.say({ kind: 'host-changed', id: 1, undone: false });
+  netlinkWorker.say({ kind: 'host-changed', id: 1, undone: false });
   driver.perform([
     { kind: 'change-host', id: 7, steps: [] },
     { kind: 'send-frame', nic: 'eth0', bytes: numberedFrame(9) },
@@ -208,12 +211,12 @@ export async function performing() {
   ]);
   const beforeSettled = [...local];
   await until(() => kinds(inputs).includes('frame-received'));
-  hands.settled();
+  netlinkWorker.settled();
   await driver.close();
   return {
     nested,
     heard: kinds(inputs).slice(0, 2),
-    posted: hands.posted.map(({ kind }) => kind),
+    posted: netlinkWorker.posted.map(({ kind }) => kind),
     beforeSettled,
     local,
   };
@@ -223,7 +226,7 @@ export async function performing() {
 export async function voting(stateDir: string) {
   const gate = new MemoryPort<GateAction, GateInput>();
   const arbiter = new MemoryPort<ArbiterAction, ArbiterInput>();
-  const { driver, hands, local, inputs, start } = open(1000, { gate, arbiter, stateDir });
+  const { driver, netlinkWorker, local, inputs, start } = open(1000, { gate, arbiter, stateDir });
   gate.say({ kind: 'gate-lost', text: 'before the start' });
   await start();
   const first = kinds(inputs).slice(0, 2);
@@ -237,7 +240,7 @@ export async function voting(stateDir: string) {
   arbiter.say({ kind: 'arbiter-answered', id: 6, answer: { outcome: 'missing' } });
   gate.say({ kind: 'gate-written', id: 7, outcome: { ok: true }, tookMs: 1 });
   driver.perform([{ kind: 'exit', code: 0 }]);
-  hands.settled();
+  netlinkWorker.settled();
   const beforeGate = [...local];
   gate.settled();
   await driver.close();
@@ -268,7 +271,7 @@ export async function alone() {
 export async function heartbeat() {
   ip('address add 10.7.0.1/24 dev eth0');
   const addresses = [{ address: '10.7.0.1', nics: ['eth0'] }];
-  const { driver, hands, inputs, start, during } = open(1000, { heartbeat: { port: 7789, addresses } });
+  const { driver, netlinkWorker, inputs, start, during } = open(1000, { heartbeat: { port: 7789, addresses } });
   during((input) => {
     if (input.kind !== 'host-observed') return;
     driver.perform([
@@ -277,7 +280,7 @@ export async function heartbeat() {
   });
   await start();
   const observed = { nic: 'eth0', ifindex: readIfindex('eth0'), addresses: [{ local: '10.7.0.1' }] };
-  hands.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
+  netlinkWorker.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
   await sleep(50);
   await driver.close();
   ip('address del 10.7.0.1/24 dev eth0');
@@ -292,11 +295,11 @@ export async function heartbeat() {
  * machine request an immediate wake-up.
  */
 export async function following(input: NetlinkWorkerInput) {
-  const { driver, hands, inputs, start, during } = open(1000);
+  const { driver, netlinkWorker, inputs, start, during } = open(1000);
   await start();
   during(({ kind }) => kind === input.kind && driver.wakeAt(driver.now()));
   inputs.length = 0;
-  hands.say(input);
+  netlinkWorker.say(input);
   const heard = kinds(inputs).filter((kind) => kind === input.kind || kind === 'woke');
   await driver.close();
   return heard;

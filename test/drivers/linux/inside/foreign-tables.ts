@@ -1,10 +1,10 @@
-/** The cases of hands-kernel.test.ts in which the netlink worker must skip some entries and report the others. */
+/** The cases of netlink-worker-kernel.test.ts in which the netlink worker must skip some entries and report the others. */
 import { execFileSync } from 'node:child_process';
 import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
 import { NO_BULK_ROUTES } from '../../../../drivers/linux/netlink/bulk-routes.js';
 import { NetlinkMonitor } from '../../../../drivers/linux/netlink/monitor.js';
 import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from '../../../../drivers/linux/netlink/route.js';
-import { buildNics, ip, NetlinkWorkerBench } from './hands.js';
+import { buildNics, ip, NetlinkWorkerBench } from './netlink-worker-bench.js';
 
 /** Each wait fails if the worker misses the change before it. Returns the most routes in any observation. */
 export async function routingDaemon() {

@@ -1,9 +1,9 @@
-/** Test cases that hands-kernel.test.ts runs inside a network namespace, about when a new IPv6 address becomes usable. */
+/** Test cases that netlink-worker-kernel.test.ts runs inside a network namespace, about when a new IPv6 address becomes usable. */
 import { readFileSync } from 'node:fs';
 import { NetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker.js';
 import { enableRealTimeScheduling } from '../../../../drivers/linux/runtime/priority.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
-import { address, buildNics, ip } from './hands.js';
+import { address, buildNics, ip } from './netlink-worker-bench.js';
 
 /** The worker stops waiting after this time, which another program can cause by holding the kernel's rtnl lock. */
 const WAIT_MAX_MS = 100;
@@ -12,7 +12,7 @@ const WAIT_MAX_MS = 100;
 export function countReports(prefix: string, rounds: number, ...setUp: string[]) {
   buildNics();
   for (const command of setUp) ip(command);
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const counts = { reports: 0, early: 0 };
   let startedAt = 0;
   const worker = new NetlinkWorker({ nics: ['eth0', 'eth1'], peers: [], settings: [], runDir }, (said) => {

@@ -1,9 +1,9 @@
 /** Tests the netlink worker thread on the real kernel, with a new network namespace for each test. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type * as cases from './inside/hands-cases.js';
+import type * as cases from './inside/netlink-worker-cases.js';
 import { asRoot, Namespace } from './inside.js';
 
-const module = new URL('./inside/hands-cases.ts', import.meta.url);
+const module = new URL('./inside/netlink-worker-cases.ts', import.meta.url);
 const foreignTables = new URL('./inside/foreign-tables.ts', import.meta.url);
 const localRoutes = new URL('./inside/local-routes.ts', import.meta.url);
 type Cases = typeof cases;
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 120_000;
 describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)', { timeout: TIMEOUT_MS }, () => {
   let ns: Namespace;
   beforeEach(() => {
-    ns = new Namespace('hands', 'a');
+    ns = new Namespace('netlink', 'a');
   });
   afterEach(() => ns.remove());
   const call = <K extends keyof Cases>(name: K, ...args: unknown[]) =>

@@ -1,4 +1,4 @@
-/** Test cases that hands-kernel.test.ts runs inside a network namespace. Each sets up what it needs and returns what happened. */
+/** Test cases that netlink-worker-kernel.test.ts runs inside a network namespace. Each sets up what it needs and returns what happened. */
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,15 @@ import { createTempDirectory, removeDirectory } from '../../../kit/directory.js'
 import { poll, waitUntil } from '../../../kit/wait.js';
 import { isKernelBefore } from '../inside.js';
 import { until } from './kernel.js';
-import { address, NetlinkWorkerBench, buildNics, ip, route, sleep, interfaceFailoverSteps } from './hands.js';
+import {
+  address,
+  NetlinkWorkerBench,
+  buildNics,
+  ip,
+  route,
+  sleep,
+  interfaceFailoverSteps,
+} from './netlink-worker-bench.js';
 
 const tables = () =>
   ['-4', '-6']
@@ -33,7 +41,7 @@ export async function firstLook() {
   ip('neigh add 10.7.0.9 lladdr 02:00:00:00:00:09 dev eth0 nud stale');
   ip('neigh add 10.7.0.10 lladdr 02:00:00:00:00:0a dev eth0 nud reachable');
   ip('neigh add 10.7.0.11 lladdr 02:00:00:00:00:0b dev eth0 nud permanent');
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   writeFileSync(join(runDir, 'switch.json'), '{"net":"public"}');
   writeFileSync(join(runDir, 'ledger.json'), '{"cut off');
   const bench = new NetlinkWorkerBench(['eth0', 'eth1', 'eth9'], ['10.7.0.9'], runDir);
@@ -115,7 +123,7 @@ export async function wholeSwitch() {
 export async function failoverWithFloatingAddress(isJoined: boolean, isRefused: boolean) {
   buildNics();
   const said: FromNetlinkWorker[] = [];
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const worker = new NetlinkWorker({ nics: ['eth0', 'eth1'], peers: [], settings: [], runDir }, (one) =>
     said.push(one),
   );
@@ -134,7 +142,7 @@ export async function carrierLossWithoutTimers() {
   buildNics();
   await waitUntil('eth0 is up', () => ip('link show eth0').includes('state UP'), { everyMs: 10 });
   let isReported = false;
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const realSetTimeout = setTimeout;
   Object.assign(globalThis, { setTimeout: () => realSetTimeout(() => undefined, 60_000) });
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (said) => {
@@ -412,7 +420,7 @@ export async function otherMacs() {
 export async function overflow() {
   buildNics();
   const said: FromNetlinkWorker[] = [];
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (message) => said.push(message), 1);
   const lines = Array.from({ length: 600 }, (_, i) => `addr add 10.30.${i >> 8}.${i & 255}/32 dev eth0\n`);
   execFileSync('ip', ['-batch', '-'], { input: lines.join('') });
@@ -435,7 +443,7 @@ export async function realServer() {
   const heard: string[][] = [];
   const { port1: gate, port2: line } = new MessageChannel();
   line.on('message', (addresses: string[]) => heard.push(addresses));
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const realServer = { floating: ['10.7.0.100', 'fd07::100'], gate };
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
   const changes = [
@@ -471,7 +479,7 @@ export async function realServerAmongManagedAddresses() {
   ip('addr add 10.7.0.102/32 dev eth0');
   const { port1: gate, port2: line } = new MessageChannel();
   const heard = new Promise<string[]>((resolve) => line.once('message', resolve));
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const realServer = { floating: ['10.7.0.100', '10.7.0.101', '10.7.0.102'], gate };
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
   const addresses = await heard;
@@ -530,7 +538,7 @@ export async function dieWithin(runDir: string) {
 
 export async function killed() {
   buildNics();
-  const runDir = createTempDirectory('hands');
+  const runDir = createTempDirectory('netlink');
   const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
   const args = [
     '--import',

@@ -23,7 +23,7 @@ export class NetlinkWorkerBench {
   readonly port: MessagePort;
   #wake: () => void = () => undefined;
 
-  constructor(nics: string[], peers: string[] = [], runDir = createTempDirectory('hands')) {
+  constructor(nics: string[], peers: string[] = [], runDir = createTempDirectory('netlink')) {
     this.runDir = runDir;
     const { port1, port2 } = new MessageChannel();
     const program = new URL('../../../../drivers/linux/host-network/netlink-worker.ts', import.meta.url);
