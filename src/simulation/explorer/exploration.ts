@@ -70,11 +70,11 @@ const FULL_RECOVERY_EVERY = 20;
  */
 export async function exploreSeed(seed: number, aim = strategyForSeed(seed)): Promise<ExploredSeed> {
   if (aim !== null) {
-    const { drawn, schedule } = generateWithStrategy(aim, seed);
-    return new Exploration(seed, drawn, schedule).run();
+    const { generated, schedule } = generateWithStrategy(aim, seed);
+    return new Exploration(seed, generated, schedule).run();
   }
-  const drawn = generateCluster(seed);
-  return new Exploration(seed, drawn, generateSchedule(seed, drawn)).run();
+  const generated = generateCluster(seed);
+  return new Exploration(seed, generated, generateSchedule(seed, generated)).run();
 }
 
 class Exploration {
@@ -96,18 +96,18 @@ class Exploration {
   /** Whether processes may be paused, which is the case from the start of the scenario until the last heal. */
   #isInjectingFaults = false;
 
-  constructor(seed: number, drawn: GeneratedCluster, schedule: InjectionSchedule) {
+  constructor(seed: number, generated: GeneratedCluster, schedule: InjectionSchedule) {
     this.#seed = seed;
-    this.#generated = drawn;
+    this.#generated = generated;
     this.#schedule = schedule;
     this.#random = new Random(seed).stream('ending');
     this.#pauses = new Random(seed).stream('pauses');
     this.#scenario = {
-      ...drawn.scenario,
+      ...generated.scenario,
       world: { seed, start: schedule.startsTogether ? 'together' : 'in-turn' },
       before: Object.entries(schedule.driftPpm).flatMap(([name, ppm]) => (ppm === 0 ? [] : [`drift ${name} ${ppm}`])),
       always: {
-        ...drawn.scenario.always,
+        ...generated.scenario.always,
         checkShortcuts: seed % SHORTCUTS_CHECKED_EVERY === 0,
         ...(schedule.isMild && { mildFrom: schedule.mildFromMs ?? MILD_FROM_MS }),
       },
@@ -117,7 +117,7 @@ class Exploration {
       pauseMs: (node, where) => this.#pauseMs(node, where),
       stepped: (node, _input, actions) => this.#relaySteps.stepped(node, actions),
     });
-    this.#injector = new FaultInjector(this.#lab, drawn, new NodePlaceholderAssignment(this.#lab, drawn));
+    this.#injector = new FaultInjector(this.#lab, generated, new NodePlaceholderAssignment(this.#lab, generated));
   }
 
   async run(): Promise<ExploredSeed> {
@@ -356,7 +356,7 @@ class Exploration {
       peace: this.#steadyState,
       until: Math.ceil(this.#lab.now()),
     };
-    const drawn = [
+    const inputs = [
       { topology, cluster },
       { ...this.#schedule, injections: undefined },
     ].map((one) => JSON.stringify(one));
@@ -365,7 +365,7 @@ class Exploration {
       traceHash: createHash('sha256').update(trace).digest('hex').slice(0, 16),
       simulatedMs: this.#lab.now(),
       violations: this.#violations,
-      text: [...drawn, trace].join('\n'),
+      text: [...inputs, trace].join('\n'),
       story,
     };
   }

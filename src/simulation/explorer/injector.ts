@@ -31,9 +31,9 @@ export class FaultInjector {
   #due: { at: number; fault: string }[] = [];
   #injectionCount = 0;
 
-  constructor(lab: SimulatorLab, drawn: GeneratedCluster, roles: NodePlaceholderAssignment) {
+  constructor(lab: SimulatorLab, generated: GeneratedCluster, roles: NodePlaceholderAssignment) {
     this.#lab = lab;
-    this.#generated = drawn;
+    this.#generated = generated;
     this.#roles = roles;
   }
 
@@ -218,8 +218,8 @@ export class FaultInjector {
   }
 
   /** Replaces the placeholders in a fault. Returns null if the result is meaningless, such as a node blocking itself. */
-  #resolveFault(drawn: string): string | null {
-    const fault = this.#resolveNames(drawn);
+  #resolveFault(template: string): string | null {
+    const fault = this.#resolveNames(template);
     const [verb, first, second] = fault.split(' ');
     if (verb === 'block' && first === second) return null;
     if (verb !== 'isolate') return fault;

@@ -62,12 +62,12 @@ const KINDS_PER_SEED = 7;
  * Generates the schedule for a seed. Each fault kind has its own random stream, so that adding a kind does not change
  * the injections of the others.
  */
-export function generateSchedule(seed: number, drawn: GeneratedCluster): InjectionSchedule {
+export function generateSchedule(seed: number, generated: GeneratedCluster): InjectionSchedule {
   const random = new Random(seed).stream('schedule');
   const isMild = chance(random.stream('mild'), 0.1);
   const generatedInjections = isMild
-    ? noiseInjections(random.stream('weather'), drawn)
-    : faultInjections(random, drawn);
+    ? noiseInjections(random.stream('weather'), generated)
+    : faultInjections(random, generated);
   const injections = generatedInjections
     .map((injection) => ({ ...injection, at: Math.round(injection.at) }))
     .sort((a, b) => a.at - b.at);
@@ -77,7 +77,7 @@ export function generateSchedule(seed: number, drawn: GeneratedCluster): Injecti
     endsAt: isMild ? MILD_UNTIL_MS : Math.max(4000, ...injections.map(({ at }) => at)) + 500,
     pauses: isMild ? { effect: NONE, gate: NONE } : generatePauses(random.stream('pauses')),
     startsTogether: chance(random.stream('start'), 0.5),
-    driftPpm: generateDrift(random.stream('drift'), drawn.nodes),
+    driftPpm: generateDrift(random.stream('drift'), generated.nodes),
   };
 }
 
@@ -99,8 +99,8 @@ function generatePauses(random: Random): InjectionSchedule['pauses'] {
  * Generates network noise that is mild enough that it must cause no failover (rule S10). It lasts until the end of the
  * run.
  */
-function noiseInjections(random: Random, drawn: GeneratedCluster): Injection[] {
-  return generateNetworkNoise(random, drawn).map((fault): Injection => ({
+function noiseInjections(random: Random, generated: GeneratedCluster): Injection[] {
+  return generateNetworkNoise(random, generated).map((fault): Injection => ({
     at: MILD_FROM_MS,
     do: 'inflict',
     fault,
@@ -108,11 +108,11 @@ function noiseInjections(random: Random, drawn: GeneratedCluster): Injection[] {
   }));
 }
 
-function faultInjections(random: Random, drawn: GeneratedCluster): Injection[] {
+function faultInjections(random: Random, generated: GeneratedCluster): Injection[] {
   const pace = random.stream('pace');
   const gapMs = pick(pace, [300, 800, 2000, 4000]) * KINDS_PER_SEED;
-  const until = pick(pace, drawn.nodes.length > 5 ? [10_000, 14_000] : [10_000, 16_000, 24_000]);
-  const kinds = applicableFaultKinds(drawn);
+  const until = pick(pace, generated.nodes.length > 5 ? [10_000, 14_000] : [10_000, 16_000, 24_000]);
+  const kinds = applicableFaultKinds(generated);
   const injections = Object.entries(kinds).flatMap(([name, { share, draw }]) => {
     const kindRandom = random.stream(`kind ${name}`);
     if (!chance(kindRandom, share)) return [];
@@ -123,14 +123,16 @@ function faultInjections(random: Random, drawn: GeneratedCluster): Injection[] {
       at < until;
       at -= own * Math.log(1 - kindRandom.unit())
     )
-      mine.push({ at, do: 'inflict', ...draw(kindRandom, drawn) });
+      mine.push({ at, do: 'inflict', ...draw(kindRandom, generated) });
     return mine;
   });
   const campaigns = Object.entries(MULTI_NODE_FAULT_SEQUENCES).flatMap(([name, { share, draw }]) => {
     const kindRandom = random.stream(`campaign ${name}`);
     if (!chance(kindRandom, share)) return [];
-    return draw(kindRandom, drawn, kindRandom.between(FROM_MS, until));
+    return draw(kindRandom, generated, kindRandom.between(FROM_MS, until));
   });
   const all = [...injections, ...campaigns];
-  return all.length > 0 ? all : MULTI_NODE_FAULT_SEQUENCES['blackout']!.draw(random.stream('blackout'), drawn, FROM_MS);
+  return all.length > 0
+    ? all
+    : MULTI_NODE_FAULT_SEQUENCES['blackout']!.draw(random.stream('blackout'), generated, FROM_MS);
 }

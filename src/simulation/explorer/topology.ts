@@ -66,7 +66,7 @@ export function generateCluster(seed: number): GeneratedCluster {
 /** Parses the scenario's configuration file and the later file that may replace it. */
 export function parseScenarioConfigs({ cluster, later }: Pick<Scenario, 'cluster' | 'later'>): Cluster[] {
   const file = { cluster: 'drill', key: '/k', ...cluster };
-  return [file, { ...file, ...later }].map((one) => parseCluster(stringify(one), 'drawn'));
+  return [file, { ...file, ...later }].map((one) => parseCluster(stringify(one), 'generated'));
 }
 
 function isValid(scenario: Scenario): boolean {

@@ -24,14 +24,14 @@ describe('what a seed generates', () => {
   test('the generator covers many kinds of faults and cluster sizes and types', { tags: 'release' }, () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 300; seed++) {
-      const drawn = generateCluster(seed);
-      const { topology, cluster } = drawn.scenario;
-      seen.add(`${drawn.nodes.length} nodes`).add(`${topology.switches.length} switches`);
-      seen.add(drawn.hasDisk ? 'disk' : drawn.hasArbiter ? 'etcd' : 'no arbiter');
+      const generated = generateCluster(seed);
+      const { topology, cluster } = generated.scenario;
+      seen.add(`${generated.nodes.length} nodes`).add(`${topology.switches.length} switches`);
+      seen.add(generated.hasDisk ? 'disk' : generated.hasArbiter ? 'etcd' : 'no arbiter');
       for (const key of ['fence', 'fenceAgents'].filter((one) => one in cluster)) seen.add(key);
       if (cluster['quorum'] === 'none') seen.add('quorum none');
-      if (drawn.hasLine) seen.add('serial');
-      for (const injection of generateSchedule(seed, drawn).injections)
+      if (generated.hasLine) seen.add('serial');
+      for (const injection of generateSchedule(seed, generated).injections)
         seen.add(injection.do === 'inflict' ? injection.fault.split(' ')[0]! : injection.do);
     }
     const expected = [
@@ -51,9 +51,9 @@ describe('what a seed generates', () => {
   });
 
   test("disabling one kind of fault leaves a seed's other faults unchanged", () => {
-    const drawn = generateCluster(7);
-    const { injections } = generateSchedule(7, drawn);
-    const without = generateSchedule(7, { ...drawn, hasLine: !drawn.hasLine }).injections;
+    const generated = generateCluster(7);
+    const { injections } = generateSchedule(7, generated);
+    const without = generateSchedule(7, { ...generated, hasLine: !generated.hasLine }).injections;
     const others = (all: typeof injections) =>
       all.filter((one) => one.do !== 'inflict' || !one.fault.startsWith('serial'));
     expect(others(without)).toEqual(others(injections));

@@ -14,23 +14,23 @@ import { generateCluster, type GeneratedCluster } from '../../../src/simulation/
 
 const seeds: GeneratedCluster[] = [];
 
-function generateClusterWith(wanted: (drawn: GeneratedCluster) => boolean): GeneratedCluster {
+function generateClusterWith(wanted: (generated: GeneratedCluster) => boolean): GeneratedCluster {
   for (let seed = 0; seed < 1000; seed++) {
-    const drawn = (seeds[seed] ??= generateCluster(seed));
-    if (wanted(drawn)) return drawn;
+    const generated = (seeds[seed] ??= generateCluster(seed));
+    if (wanted(generated)) return generated;
   }
   throw new Error('no seed draws that');
 }
 
 /** Builds a cluster of at least two nodes in which a fence device has powered off alpha. */
 async function fencedCluster(): Promise<{ lab: SimulatorLab; striker: FaultInjector; close: () => void }> {
-  const drawn = generateClusterWith(
+  const generated = generateClusterWith(
     ({ nodes, scenario: { topology, later } }) =>
       nodes.length > 1 && topology.fences['pdu']?.shuts === 'power' && Object.keys(later).length > 0,
   );
   const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(drawn.scenario);
-  const striker = new FaultInjector(lab, drawn, new NodePlaceholderAssignment(lab, drawn));
+  await lab.build(generated.scenario);
+  const striker = new FaultInjector(lab, generated, new NodePlaceholderAssignment(lab, generated));
   const close = (): void => void lab.network.fences.get('pdu')!.act('off', 'alpha');
   close();
   return { lab, striker, close };
@@ -73,22 +73,22 @@ test('a powered-off node gets the new configuration file only if the fault sets 
 });
 
 test('a simulated operator confirms that a powered-off node is fenced if no fence agent can fence it', async () => {
-  const drawn = generateClusterWith(
+  const generated = generateClusterWith(
     ({ nodes, packages, hasArbiter, scenario: { topology, cluster } }) =>
       nodes.length === 3 && packages.length === 1 && !hasArbiter && topology.fences['pdu']?.shuts === 'power' && cluster['fence'] === 'none', // prettier-ignore
   );
   const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(drawn.scenario);
-  const striker = new FaultInjector(lab, drawn, new NodePlaceholderAssignment(lab, drawn));
+  await lab.build(generated.scenario);
+  const striker = new FaultInjector(lab, generated, new NodePlaceholderAssignment(lab, generated));
   lab.network.fences.get('pdu')!.fault = { how: 'hang' };
-  for (const name of drawn.nodes) await lab.startDaemon(name);
+  for (const name of generated.nodes) await lab.startDaemon(name);
   await lab.runUntil(8000);
-  const address = drawn.addresses[0]!;
+  const address = generated.addresses[0]!;
   const holder = lab.currentOwner(address)!;
   const operatorRequests = (): unknown[] => striker.acts.filter(({ ask }) => ask !== undefined);
   await striker.inject({ at: 8000, do: 'inflict', fault: `power-off ${holder}`, healAfterMs: Infinity });
   await lab.runUntil(25_000);
-  await striker.confirmFencedManually(drawn.nodes.filter((name) => name !== holder));
+  await striker.confirmFencedManually(generated.nodes.filter((name) => name !== holder));
   expect(operatorRequests()).toEqual([]);
   expect(lab.currentOwner(address)).toBe(null);
   await striker.confirmFencedManually([holder]);

@@ -47,10 +47,10 @@ describe('S10: 20 % loss', () => {
   it('generated network noise loses at most 20 percent of frames end to end (seed 20880)', () => {
     const seen: number[] = [];
     for (let seed = 0; seed < 15; seed++) {
-      const drawn = generateCluster(seed);
+      const generated = generateCluster(seed);
       for (let randomSeed = 0; randomSeed < 20; randomSeed++) {
-        const [loss] = generateNetworkNoise(new Random(randomSeed), drawn);
-        const lost = lostOf(loss, cablesOf(drawn));
+        const [loss] = generateNetworkNoise(new Random(randomSeed), generated);
+        const lost = lostOf(loss, cablesOf(generated));
         if (lost !== null) seen.push(lost);
       }
     }
@@ -60,18 +60,20 @@ describe('S10: 20 % loss', () => {
 
   it('generated network delay stays within a tenth of the node timeout (seeds 2005466, 2011391)', () => {
     for (let seed = 0; seed < 30; seed++) {
-      const drawn = generateCluster(seed);
-      const timeouts = parseScenarioConfigs(drawn.scenario).map(({ timing }) => timing.nodeTimeoutMs);
+      const generated = generateCluster(seed);
+      const timeouts = parseScenarioConfigs(generated.scenario).map(({ timing }) => timing.nodeTimeoutMs);
       for (let randomSeed = 0; randomSeed < 5; randomSeed++) {
-        const delay = generateNetworkNoise(new Random(randomSeed), drawn).find((fault) => fault.startsWith('delay'));
+        const delay = generateNetworkNoise(new Random(randomSeed), generated).find((fault) =>
+          fault.startsWith('delay'),
+        );
         const ms = Number(/\d+/.exec(delay ?? '0')![0]);
-        expect(ms * cablesOf(drawn)).toBeLessThanOrEqual(Math.min(...timeouts) / 10);
+        expect(ms * cablesOf(generated)).toBeLessThanOrEqual(Math.min(...timeouts) / 10);
       }
     }
   });
 
   it('the fault-generation strategy for unreliable networks (bad-weather) loses at most 20 percent of frames end to end', () => {
-    const { drawn, schedule } = STRATEGIES['bad-weather']!.draw(new Random(1));
-    expect(lostOf(lossIn(schedule.injections), cablesOf(drawn))).toBeLessThanOrEqual(0.2);
+    const { generated, schedule } = STRATEGIES['bad-weather']!.draw(new Random(1));
+    expect(lostOf(lossIn(schedule.injections), cablesOf(generated))).toBeLessThanOrEqual(0.2);
   });
 });

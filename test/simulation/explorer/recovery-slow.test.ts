@@ -17,53 +17,53 @@ interface Net {
 /** Returns a generated cluster whose public network has the given settings for `mac: follow` and automatic failback. */
 function generateClusterWith(follows: boolean, goesHome = true): GeneratedCluster {
   for (let seed = 0; ; seed++) {
-    const drawn = generateCluster(seed);
-    const { nets } = drawn.scenario.cluster as { nets: Record<string, Net> };
+    const generated = generateCluster(seed);
+    const { nets } = generated.scenario.cluster as { nets: Record<string, Net> };
     const { mac, autoSwitchBack = true } = nets['public'] ?? {};
-    if (drawn.nodes.length > 1 && (mac === 'follow') === follows && autoSwitchBack === goesHome) return drawn;
+    if (generated.nodes.length > 1 && (mac === 'follow') === follows && autoSwitchBack === goesHome) return generated;
   }
 }
 
-function scheduleOf(drawn: GeneratedCluster, injections: Injection[]): InjectionSchedule {
-  return { ...generateSchedule(1, drawn), injections };
+function scheduleOf(generated: GeneratedCluster, injections: Injection[]): InjectionSchedule {
+  return { ...generateSchedule(1, generated), injections };
 }
 
 describe('L3: operators undo a manual interface switch, because a MAC that could not follow it raises an alarm until then', () => {
   const switched: Injection = { at: 3000, do: 'ask', node: 'alpha', request: { ask: 'link-switch', net: 'public' } };
 
   it("after a manual interface switch, the simulation's recovery phase switches each surviving node back to its primary NIC (seed 21012)", () => {
-    const drawn = generateClusterWith(true);
-    const commands = primaryNicFailbackCommands(scheduleOf(drawn, [switched]), drawn, ['beta']);
+    const generated = generateClusterWith(true);
+    const commands = primaryNicFailbackCommands(scheduleOf(generated, [switched]), generated, ['beta']);
     expect(commands.length).toBeGreaterThan(0);
     for (const { node, command } of commands)
       expect(`${node}: ${command}`).toBe('beta: link switch --net public --to eth0');
   });
 
   it("without automatic failback, the simulation's recovery phase switches every node back to its primary NIC by command (seed 111057)", () => {
-    const drawn = generateClusterWith(true, false);
-    const commands = primaryNicFailbackCommands(scheduleOf(drawn, []), drawn, drawn.nodes);
-    expect(new Set(commands.map(({ node }) => node))).toEqual(new Set(drawn.nodes));
+    const generated = generateClusterWith(true, false);
+    const commands = primaryNicFailbackCommands(scheduleOf(generated, []), generated, generated.nodes);
+    expect(new Set(commands.map(({ node }) => node))).toEqual(new Set(generated.nodes));
   });
 
   it("the simulation's recovery phase switches no node back to its primary NIC if no operator switched NICs or the MAC does not move with the addresses", () => {
-    const drawn = generateClusterWith(true);
-    expect(primaryNicFailbackCommands(scheduleOf(drawn, []), drawn, drawn.nodes)).toEqual([]);
+    const generated = generateClusterWith(true);
+    expect(primaryNicFailbackCommands(scheduleOf(generated, []), generated, generated.nodes)).toEqual([]);
     const plain = generateClusterWith(false);
     expect(primaryNicFailbackCommands(scheduleOf(plain, [switched]), plain, plain.nodes)).toEqual([]);
   });
 });
 
 it('L3: the old key is removed only after the new key was copied to nodes that were off for a long time (seed 202999)', () => {
-  const drawn = generateClusterWith(false);
-  const rotated: Injection = { at: 3000, do: 'command', node: drawn.nodes[0]!, command: 'keygen --rotate' };
-  const ending = finishKeyRotationSteps(scheduleOf(drawn, [rotated]), drawn);
+  const generated = generateClusterWith(false);
+  const rotated: Injection = { at: 3000, do: 'command', node: generated.nodes[0]!, command: 'keygen --rotate' };
+  const ending = finishKeyRotationSteps(scheduleOf(generated, [rotated]), generated);
   const finish = ending.find(({ command }) => command?.includes('--finish'))!.after;
-  for (const name of drawn.nodes.slice(1)) {
+  for (const name of generated.nodes.slice(1)) {
     const copied = ending
-      .filter(({ fault }) => fault === `copy-key ${drawn.nodes[0]!} ${name}`)
+      .filter(({ fault }) => fault === `copy-key ${generated.nodes[0]!} ${name}`)
       .map(({ after }) => after);
     expect(copied.some((at) => at > MANUAL_RECOVERY_AT_MS && at < finish)).toBe(true);
     expect(copied.some((at) => at > finish)).toBe(true);
   }
-  expect(finishKeyRotationSteps(scheduleOf(drawn, []), drawn)).toEqual([]);
+  expect(finishKeyRotationSteps(scheduleOf(generated, []), generated)).toEqual([]);
 });

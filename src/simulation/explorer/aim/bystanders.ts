@@ -63,8 +63,8 @@ function standbyFault(
 
 /** The package leaves the first coordinator. Disks or another voter then fail, and then a standby does. */
 function bystanders(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateCluster(random, 'bystanders');
-  const { nodes, hasArbiter } = drawn;
+  const generated = generateCluster(random, 'bystanders');
+  const { nodes, hasArbiter } = generated;
   const active = pick(random, nodes.slice(1));
   const standbys = nodes.filter((node) => node !== active);
   const injections = [movePackageAt(MOVED_AT_MS, active)];
@@ -82,20 +82,20 @@ function bystanders(random: Random): GeneratedClusterAndSchedule {
   // Rule V5: a standby that stops lends its vote only if it was halted. Without the halt, the package may go down.
   if (isNeeded && chance(random.stream('halt'), 0.75))
     injections.push({ at: at - 1000, do: 'ask', node: active, request: { ask: 'node-halt', node: standbys[0]! } });
-  injections.push(standbyFault(random, at, drawn, standbys[0]!, isNeeded));
-  return { drawn, schedule: buildSchedule(injections, { endsAt: at + 4000, stableForMs: 500 }) };
+  injections.push(standbyFault(random, at, generated, standbys[0]!, isNeeded));
+  return { generated, schedule: buildSchedule(injections, { endsAt: at + 4000, stableForMs: 500 }) };
 }
 
 /** Every few seconds, a move or an orderly stop makes the role change hands, while messages are late or lost. */
 function roleTransfer(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateCluster(random, 'role-transfer', { target: false, packages: TWO_PACKAGES });
-  const { nodes } = drawn;
+  const generated = generateCluster(random, 'role-transfer', { target: false, packages: TWO_PACKAGES });
+  const { nodes } = generated;
   const noise = pick(random, ['duplicate 50%', 'reorder 50%', 'loss 20%', 'delay 40ms']);
   const injections = [faultAt(MOVED_AT_MS, noise, Infinity)];
   let at = MOVED_AT_MS;
   for (let round = 0; round < 3; round++, at += 3000) {
     const [node, other] = [pick(random, nodes), pick(random, nodes)];
-    for (const name of drawn.packages) {
+    for (const name of generated.packages) {
       const request = { ask: 'package-move', package: name, to: pick(random, nodes.slice(round % 2)) } as const;
       injections.push({ at, do: 'ask', node: other, request });
     }
@@ -103,7 +103,7 @@ function roleTransfer(random: Random): GeneratedClusterAndSchedule {
     const fault = pick(random, [`kill ${node}`, `stop ${node}`, `freeze ${node}`, `split ${node}|${rest}`]);
     injections.push(faultAt(at + Math.round(random.between(900, 1700)), fault, randomDuration(random, [50, 1500])));
   }
-  return { drawn, schedule: buildSchedule(injections, { stableForMs: 500 }) };
+  return { generated, schedule: buildSchedule(injections, { stableForMs: 500 }) };
 }
 
 export const BYSTANDER_STRATEGIES: Record<string, FaultInjectionStrategy> = {

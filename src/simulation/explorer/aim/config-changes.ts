@@ -159,8 +159,8 @@ function generateChangeFixture(random: Random, name: string): GeneratedCluster {
   });
 }
 
-function withFiles(random: Random, drawn: GeneratedCluster): GeneratedCluster {
-  const first = drawn.scenario.cluster as unknown as File;
+function withFiles(random: Random, generated: GeneratedCluster): GeneratedCluster {
+  const first = generated.scenario.cluster as unknown as File;
   const files: Record<string, Record<string, unknown>> = { first: {} };
   let file = first;
   for (const name of FILES) {
@@ -169,7 +169,7 @@ function withFiles(random: Random, drawn: GeneratedCluster): GeneratedCluster {
     for (let edits = pick(random, [1, 2, 4]); edits > 0; edits--) pick(random, EDITS)(random, file, first);
     files[name] = { ...file };
   }
-  return { ...drawn, scenario: { ...drawn.scenario, files } };
+  return { ...generated, scenario: { ...generated.scenario, files } };
 }
 
 /**
@@ -207,8 +207,8 @@ function move(random: Random, nodes: readonly string[], at: Ms): Injection {
 }
 
 function apply(random: Random): GeneratedClusterAndSchedule {
-  const drawn = withFiles(random, generateChangeFixture(random, 'apply'));
-  const { nodes } = drawn;
+  const generated = withFiles(random, generateChangeFixture(random, 'apply'));
+  const { nodes } = generated;
   const injections: Injection[] = [move(random, nodes, CONFIG_CHANGE_AT_MS - 500)];
   const isCalm = chance(random, 0.15);
   if (!isCalm && chance(random, 0.3))
@@ -227,11 +227,11 @@ function apply(random: Random): GeneratedClusterAndSchedule {
         command: `apply ${pick(random, FILES)}`,
       });
     for (let n = isCalm ? 0 : pick(random, [0, 1, 1, 2]); n > 0; n--)
-      injections.push(randomInjectionAt(random, drawn, at + randomOffsetMs(random)));
+      injections.push(randomInjectionAt(random, generated, at + randomOffsetMs(random)));
     at += random.between(500, 3500);
   }
   const pauses = !isCalm && chance(random, 0.2) ? { chance: 0.002, maxMs: 1500 } : NO_PROCESS_PAUSES;
-  return { drawn, schedule: buildSchedule(injections, { pauses: { effect: pauses, gate: pauses } }) };
+  return { generated, schedule: buildSchedule(injections, { pauses: { effect: pauses, gate: pauses } }) };
 }
 
 /** Moves an address to another package and injects faults only in the milliseconds around the commit. */
@@ -243,7 +243,7 @@ function ownerChanges(random: Random): GeneratedClusterAndSchedule {
     mail: { nodes: [destination, third], addresses: ['10.77.0.110', ...mail] },
   });
   const [timing, next] = chance(random, 0.25) ? [TIMINGS[1], TIMINGS[2]] : [CONFIG_CHANGE_TIMING, CONFIG_CHANGE_TIMING];
-  const drawn = buildClusterFromSpec('owner-changes', {
+  const generated = buildClusterFromSpec('owner-changes', {
     nodes: 3,
     timing,
     packages: packagesWith([moving, '10.77.0.102'], []),
@@ -251,14 +251,14 @@ function ownerChanges(random: Random): GeneratedClusterAndSchedule {
   const moved = buildClusterFromSpec('owner-changes', { nodes: 3, timing: next, packages: packagesWith([], [moving]) })
     .scenario.cluster;
   const at = timing === CONFIG_CHANGE_TIMING ? CONFIG_CHANGE_AT_MS : 2 * CONFIG_CHANGE_AT_MS;
-  const asker = pick(random, drawn.nodes);
+  const asker = pick(random, generated.nodes);
   const injections: Injection[] = [
     { at: at - CONFIG_PLAN_TO_APPLY_DELAY_MS, do: 'command', node: asker, command: 'plan moved' },
     { at, do: 'command', node: asker, command: 'apply moved' },
   ];
   const slowness = pick(random, [1, 1, 10]);
   if (slowness > 1)
-    for (const node of drawn.nodes) injections.push({ at: at - 10, do: 'slow-disk', node, times: slowness });
+    for (const node of generated.nodes) injections.push({ at: at - 10, do: 'slow-disk', node, times: slowness });
   const during = (): Ms => at + random.between(0, 12) * slowness;
   const forMs = (): Ms => pick(random, [400, 1500, 3000]);
   const sourceFaults = ['isolate', 'freeze', 'kill'].map((verb) => `${verb} ${source}`);
@@ -268,28 +268,28 @@ function ownerChanges(random: Random): GeneratedClusterAndSchedule {
   if (chance(random, 0.4))
     injections.push(faultAt(during(), `${pick(random, ['isolate', 'kill'])} ${COORDINATOR_PLACEHOLDER}`, forMs()));
   return {
-    drawn: { ...drawn, scenario: { ...drawn.scenario, files: { moved } } },
+    generated: { ...generated, scenario: { ...generated.scenario, files: { moved } } },
     schedule: buildSchedule(injections),
   };
 }
 
 function slowRestart(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateChangeFixture(random, 'given-time');
+  const generated = generateChangeFixture(random, 'given-time');
   const startMs = Math.round(pick(random, [500, 3000, 14_500, 17_000]) * random.between(0.9, 1.1));
   const injections = [
-    move(random, drawn.nodes, CONFIG_CHANGE_AT_MS - 500),
+    move(random, generated.nodes, CONFIG_CHANGE_AT_MS - 500),
     faultAt(CONFIG_CHANGE_AT_MS, `slow-restart ${PACKAGE_OWNER_PLACEHOLDER} ${startMs}ms`),
   ];
   for (let n = pick(random, [1, 2, 3]); n > 0; n--)
     injections.push(
       randomInjectionAt(
         random,
-        drawn,
+        generated,
         Math.max(
           CONFIG_CHANGE_AT_MS - 300,
           CONFIG_CHANGE_AT_MS + pick(random, [0, 0, startMs]) + randomOffsetMs(random),
         ),
       ),
     );
-  return { drawn, schedule: buildSchedule(injections, { endsAt: CONFIG_CHANGE_AT_MS + startMs + 3500 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: CONFIG_CHANGE_AT_MS + startMs + 3500 }) };
 }

@@ -20,10 +20,10 @@ import {
  * has the placement cannot receive from the fourth node, so it cannot be elected instead.
  */
 function staleCandidate(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('old-document', { nodes: 5 });
+  const generated = buildClusterFromSpec('old-document', { nodes: 5 });
   const back = random.between(300, 700);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'fifth'),
       faultAt(FIRST_INJECTION_MS, 'split first,second,fifth|third,fourth', back),
@@ -40,10 +40,10 @@ function staleCandidate(random: Random): GeneratedClusterAndSchedule {
  * storing the change.
  */
 function votersShrink(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('voters-shrink', { nodes: 5 });
+  const generated = buildClusterFromSpec('voters-shrink', { nodes: 5 });
   const shrunk = FIRST_INJECTION_MS + random.between(1850, 2500);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'first'),
       faultAt(FIRST_INJECTION_MS, 'split first,second,third|fourth|fifth', shrunk - FIRST_INJECTION_MS),
@@ -60,11 +60,11 @@ function votersShrink(random: Random): GeneratedClusterAndSchedule {
  * knowing of the placement.
  */
 function proposalLost(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('proposal-lost', sometimesWithoutRelays(random, { nodes: 5 }));
+  const generated = buildClusterFromSpec('proposal-lost', sometimesWithoutRelays(random, { nodes: 5 }));
   const deaf = FIRST_INJECTION_MS + random.between(15, 50);
   const rest = ['third', 'fourth', 'fifth'];
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'third'),
       faultAt(FIRST_INJECTION_MS - 1, 'kernel-slow third 40ms', 300),
@@ -84,11 +84,11 @@ function proposalLost(random: Random): GeneratedClusterAndSchedule {
  */
 function promiseForgotten(random: Random): GeneratedClusterAndSchedule {
   const timing = { ...FAST_ELECTION_TIMING, nodeTimeout: '3s' };
-  const drawn = buildClusterFromSpec('promise-forgotten', { nodes: 3, timing });
+  const generated = buildClusterFromSpec('promise-forgotten', { nodes: 3, timing });
   const dies = FIRST_INJECTION_MS + random.between(450, 1100);
   // The voter is the node whose name sorts last, because that node withdraws in favor of any other candidate (rule E4).
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       faultAt(FIRST_INJECTION_MS, 'split alpha|beta', FAULT_DURATION_UNTIL_RECOVERY_MS),
       // alpha returns just before the voter, so that it campaigns first.

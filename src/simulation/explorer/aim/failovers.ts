@@ -55,7 +55,7 @@ function failuresThenDeath(random: Random): GeneratedClusterAndSchedule {
     failback: pick(random, ['manual', 'automatic']),
     ...(hasProgram && withProgram(random)),
   };
-  const drawn = buildClusterFromSpec('failures-then-death', { nodes: 3, packages: { web } });
+  const generated = buildClusterFromSpec('failures-then-death', { nodes: 3, packages: { web } });
   const failures = ['service-off holder web', 'service-off holder web', 'kill holder', 'stop holder'];
   if (hasProgram) failures.push('program-die holder web 1');
   const injections: Injection[] = [];
@@ -73,7 +73,7 @@ function failuresThenDeath(random: Random): GeneratedClusterAndSchedule {
     ),
   );
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(injections, {
       endsAt: at + JUDGED_AFTER_MS + (hasProgram ? 3000 : 0),
     }),
@@ -83,11 +83,11 @@ function failuresThenDeath(random: Random): GeneratedClusterAndSchedule {
 /** The primary node fails, recovers for long enough to get the package back, and fails again. */
 function primaryKeepsFailing(random: Random): GeneratedClusterAndSchedule {
   const web = { addresses: [ADDRESS], checks: [check(random, 80)], failback: 'automatic' };
-  const drawn = buildClusterFromSpec('primary-keeps-failing', { nodes: 3, packages: { web } });
+  const generated = buildClusterFromSpec('primary-keeps-failing', { nodes: 3, packages: { web } });
   const apartMs = randomDuration(random, [7500, 8500]);
   const fault = pick(random, ['service-off alpha web', 'service-off alpha web', 'kill alpha']);
   const injections = [0, 1].map((n) => faultAt(FIRST_INJECTION_MS + n * apartMs, fault, 1500));
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 2 * apartMs }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 2 * apartMs }) };
 }
 
 /**
@@ -95,7 +95,7 @@ function primaryKeepsFailing(random: Random): GeneratedClusterAndSchedule {
  * it.
  */
 function crashLoop(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('crash-loop', {
+  const generated = buildClusterFromSpec('crash-loop', {
     nodes: 3,
     packages: { web: { addresses: [ADDRESS], ...withProgram(random) } },
   });
@@ -112,7 +112,7 @@ function crashLoop(random: Random): GeneratedClusterAndSchedule {
   if (chance(random, 0.3)) injections.push(resetFailed(at));
   else if (chance(random, 0.4)) injections.push(faultAt(at, `${pick(random, ['kill', 'power-off'])} coordinator`, 500));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(injections, {
       endsAt: FIRST_INJECTION_MS + loopsMs + JUDGED_AFTER_MS + 6000,
     }),
@@ -123,7 +123,11 @@ function crashLoop(random: Random): GeneratedClusterAndSchedule {
 function staleStandby(random: Random): GeneratedClusterAndSchedule {
   const checks = [check(random, 5432, { required: true }), check(random, 80)];
   const web = { addresses: [ADDRESS], checks, ...(chance(random, 0.25) && withProgram(random)) };
-  const drawn = buildClusterFromSpec('stale-standby', { nodes: 3, privates: pick(random, [0, 1]), packages: { web } });
+  const generated = buildClusterFromSpec('stale-standby', {
+    nodes: 3,
+    privates: pick(random, [0, 1]),
+    packages: { web },
+  });
   const at = FIRST_INJECTION_MS + pick(random, [100, 5000, 5000]);
   const injections = [
     faultAt(FIRST_INJECTION_MS, 'service-off beta web 1', FAULT_DURATION_UNTIL_RECOVERY_MS),
@@ -142,7 +146,7 @@ function staleStandby(random: Random): GeneratedClusterAndSchedule {
       ],
     ]),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: at + JUDGED_AFTER_MS }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: at + JUDGED_AFTER_MS }) };
 }
 
 /**
@@ -151,7 +155,7 @@ function staleStandby(random: Random): GeneratedClusterAndSchedule {
  */
 function leaderChanges(random: Random): GeneratedClusterAndSchedule {
   const web = { addresses: [ADDRESS], checks: [check(random, 8008, { leader: true })] };
-  const drawn = buildClusterFromSpec('leader-changes', { nodes: 3, packages: { web } });
+  const generated = buildClusterFromSpec('leader-changes', { nodes: 3, packages: { web } });
   const apartMs = randomDuration(random, [400, 1500]);
   const order = shuffled(random, NODES);
   const terms = Array.from({ length: 6 }, (_, n) => ({
@@ -163,7 +167,7 @@ function leaderChanges(random: Random): GeneratedClusterAndSchedule {
     const how = pick(random, ['power-off', 'kill', 'isolate', 'freeze']);
     injections.push(faultAt(pick(random, terms).at + 1, `${how} holder`, randomDuration(random, [100, 3000])));
   }
-  return { drawn, schedule: buildSchedule(injections, { endsAt: terms.at(-1)!.at + JUDGED_AFTER_MS }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: terms.at(-1)!.at + JUDGED_AFTER_MS }) };
 }
 
 export const FAILOVER_STRATEGIES: Record<string, FaultInjectionStrategy> = {

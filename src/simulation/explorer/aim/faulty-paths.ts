@@ -23,13 +23,13 @@ const SWITCHES = ['left', 'middle', 'right'];
 const MEASURED_BY_MS: Ms = 7000;
 
 /** A fault, and the time that baton needs to name a place for it. */
-type Draw = (random: Random, drawn: GeneratedCluster) => [fault: string, forMs: Ms];
+type Draw = (random: Random, generated: GeneratedCluster) => [fault: string, forMs: Ms];
 
 const [DEAD_MS, LOSSY_MS, SLOW_MS] = [8000, 9000, 16_000];
 
 const trunk = (random: Random, { scenario }: GeneratedCluster): string => pick(random, scenario.topology.trunks);
-const link = (random: Random, drawn: GeneratedCluster): string =>
-  pick(random, [pick(random, drawn.nics), trunk(random, drawn), 'router.eth0']);
+const link = (random: Random, generated: GeneratedCluster): string =>
+  pick(random, [pick(random, generated.nics), trunk(random, generated), 'router.eth0']);
 
 const CULPRITS: [number, Draw][] = [
   [2, (r, d) => [`cut ${pick(r, d.nics)}`, DEAD_MS]],
@@ -43,7 +43,7 @@ const CULPRITS: [number, Draw][] = [
   [5, (r, d) => [`delay ${pick(r, [30, 40, 80])}ms ${link(r, d)}`, SLOW_MS]],
 ];
 
-const NOISE: readonly ((random: Random, drawn: GeneratedCluster) => string)[] = [
+const NOISE: readonly ((random: Random, generated: GeneratedCluster) => string)[] = [
   () => 'loss 0.1%',
   (r) => `limit-pings router ${pick(r, [1, 5, 10])}`,
   (r, d) => `loss ${pick(r, [30, 100])}% ${pick(r, d.nics)} for ${pick(r, [200, 500])}ms`,
@@ -103,9 +103,9 @@ function generateCluster(random: Random): GeneratedCluster {
 }
 
 function faultyPaths(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateCluster(random.stream('cluster'));
-  const [culprit, forMs] = pickWeighted(random, CULPRITS)(random, drawn);
-  const noise = chance(random, 0.5) ? [pick(random, NOISE)(random, drawn)] : [];
+  const generated = generateCluster(random.stream('cluster'));
+  const [culprit, forMs] = pickWeighted(random, CULPRITS)(random, generated);
+  const noise = chance(random, 0.5) ? [pick(random, NOISE)(random, generated)] : [];
   const injections = [culprit, ...noise].map((fault) =>
     faultAt(
       MEASURED_BY_MS + random.between(0, 2000),
@@ -115,10 +115,10 @@ function faultyPaths(random: Random): GeneratedClusterAndSchedule {
   );
   const schedule = buildSchedule(injections, {
     endsAt: MEASURED_BY_MS + 1000 + forMs,
-    survivors: drawn.nodes,
+    survivors: generated.nodes,
     stableForMs: 500,
   });
-  return { drawn, schedule };
+  return { generated, schedule };
 }
 
 export const FAULTY_PATH_STRATEGIES: Record<string, FaultInjectionStrategy> = {

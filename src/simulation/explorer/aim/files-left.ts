@@ -33,7 +33,7 @@ function configOf(spec: StrategyClusterSpec): Record<string, unknown> {
 }
 
 /** Returns the cluster with a file `more`, which adds a virtual IP and a package. */
-function withMoreToApply(spec: StrategyClusterSpec, story: object = {}): GeneratedClusterAndSchedule['drawn'] {
+function withMoreToApply(spec: StrategyClusterSpec, story: object = {}): GeneratedClusterAndSchedule['generated'] {
   const packages = { web: { addresses: ['10.77.0.100', '10.77.0.101'] }, mail: { addresses: ['10.77.0.110'] } };
   const files = { more: configOf({ ...spec, packages }) };
   return buildClusterFromSpec('files-left', { ...spec, story: { ...story, files } });
@@ -69,7 +69,7 @@ function rejectedFile(random: Random): GeneratedClusterAndSchedule {
     ),
     applyMore(rebootAt(order.length) + REBOOT_INTERVAL_MS, pick(random, order)),
   ];
-  return { drawn: withMoreToApply(spec, { later }), schedule: buildSchedule(injections) };
+  return { generated: withMoreToApply(spec, { later }), schedule: buildSchedule(injections) };
 }
 
 /**
@@ -88,7 +88,7 @@ function olderFile(random: Random): GeneratedClusterAndSchedule {
     faultAt(goneAt, `power-off ${newer}`, FAULT_DURATION_UNTIL_RECOVERY_MS),
     ...(chance(random, 0.3) ? [faultAt(goneAt + SERVES_ALONE_MS, `power-off ${older}`, 500)] : []),
   ];
-  const drawn = withMoreToApply({ nodes: 2, arbiter, timing: CONFIG_CHANGE_TIMING });
+  const generated = withMoreToApply({ nodes: 2, arbiter, timing: CONFIG_CHANGE_TIMING });
   // The survivors are expected to serve the packages of alpha's file, which they can only if that is the older one.
-  return { drawn, schedule: buildSchedule(injections, { endsAt, healsAll: newer === 'alpha' }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt, healsAll: newer === 'alpha' }) };
 }

@@ -49,7 +49,7 @@ export interface StrategyClusterSpec {
 }
 
 export interface GeneratedClusterAndSchedule {
-  drawn: GeneratedCluster;
+  generated: GeneratedCluster;
   schedule: InjectionSchedule;
 }
 

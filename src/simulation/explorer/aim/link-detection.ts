@@ -42,9 +42,9 @@ export function clusterSpecWithRoutes(nodes: number): Omit<StrategyClusterSpec, 
 }
 
 function standbyThenPrimary(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('standby-then-primary', { ...STANDBY_FIXTURE, nodes: pick(random, [1, 2]) });
+  const generated = buildClusterFromSpec('standby-then-primary', { ...STANDBY_FIXTURE, nodes: pick(random, [1, 2]) });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       faultAt(FIRST_INJECTION_MS, 'cut alpha.eth1', FAULT_DURATION_UNTIL_RECOVERY_MS),
       faultAt(FIRST_INJECTION_MS + random.between(100, 1500), 'cut alpha.eth0', random.between(300, 2000)),
@@ -55,9 +55,9 @@ function standbyThenPrimary(random: Random): GeneratedClusterAndSchedule {
 /** Makes the primary NIC lose its carrier or drop all frames, and later recover. */
 function primaryFails(random: Random, name: string, fault: string): GeneratedClusterAndSchedule {
   const nodes = pick(random, [2, 3]);
-  const drawn = buildClusterFromSpec(name, { ...clusterSpecWithRoutes(nodes), nodes });
+  const generated = buildClusterFromSpec(name, { ...clusterSpecWithRoutes(nodes), nodes });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         faultAt(
@@ -78,10 +78,10 @@ function primaryFails(random: Random, name: string, fault: string): GeneratedClu
  * which one has failed.
  */
 function silentStandby(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('silent-standby', { ...STANDBY_FIXTURE, nodes: pick(random, [1, 1, 2]) });
+  const generated = buildClusterFromSpec('silent-standby', { ...STANDBY_FIXTURE, nodes: pick(random, [1, 1, 2]) });
   const fault = `drop ${pick(random, ['in', 'out', 'both'])} alpha.eth1`;
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([faultAt(FIRST_INJECTION_MS, fault, FAULT_DURATION_UNTIL_RECOVERY_MS)], {
       isMild: true,
       mildFromMs: FIRST_INJECTION_MS - 1,
@@ -92,13 +92,13 @@ function silentStandby(random: Random): GeneratedClusterAndSchedule {
 
 function flapping(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '1s']), flapMax: 3, flapWindow: '8s' };
-  const drawn = buildClusterFromSpec('flapping-primary', { ...STANDBY_FIXTURE, nodes: 2, net });
+  const generated = buildClusterFromSpec('flapping-primary', { ...STANDBY_FIXTURE, nodes: 2, net });
   const down = Math.round(random.between(50, 300));
   const up = Math.round(random.between(600, 1800));
   const injections = Array.from({ length: 8 }, (_, n) =>
     faultAt(FIRST_INJECTION_MS + n * (down + up), 'cut alpha.eth0', down),
   );
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /**
@@ -106,7 +106,7 @@ function flapping(random: Random): GeneratedClusterAndSchedule {
  * freeze for a failure of the others.
  */
 function briefFreeze(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('stutters', {
+  const generated = buildClusterFromSpec('stutters', {
     nodes: 3,
     standby: true,
     timing: pick(random, [POLLED, { poll: '100ms' }]),
@@ -114,7 +114,7 @@ function briefFreeze(random: Random): GeneratedClusterAndSchedule {
   const at = 2600 + random.between(0, 200);
   const forMs = Math.round(pick(random, [random.between(500, 900), random.between(1100, 1500)]));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([movePackageAt(1800, 'first'), faultAt(at, `freeze-for third ${forMs}ms`)], {
       isMild: true,
       mildFromMs: 2500,
@@ -128,14 +128,14 @@ function briefFreeze(random: Random): GeneratedClusterAndSchedule {
  * S10).
  */
 function maximumNoise(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('bad-weather', { nodes: 3, standby: true, privates: 1, timing: 'default' });
+  const generated = buildClusterFromSpec('bad-weather', { nodes: 3, standby: true, privates: 1, timing: 'default' });
   const faults = [
-    endToEndLossFault(drawn.scenario.topology, 20),
+    endToEndLossFault(generated.scenario.topology, 20),
     `duplicate ${pick(random, [10, 50])}%`,
     `reorder ${pick(random, [10, 50])}%`,
   ];
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       faults.map((fault) => faultAt(4000, fault, FAULT_DURATION_UNTIL_RECOVERY_MS)),
       { isMild: true, mildFromMs: 3900, endsAt: 9000 },
@@ -145,13 +145,13 @@ function maximumNoise(random: Random): GeneratedClusterAndSchedule {
 
 /** Drops only large frames, so that small poll frames still pass while a download would hang. */
 function smallFramesOnly(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('small-frames-only', {
+  const generated = buildClusterFromSpec('small-frames-only', {
     ...STANDBY_FIXTURE,
     nodes: 2,
     timing: { ...FAST_ELECTION_TIMING, poll: '40ms' },
   });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         faultAt(

@@ -29,7 +29,7 @@ function specWithRoutes({ standby }: { standby: boolean }): StrategyClusterSpec 
  */
 function bootsInAnyOrder(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '4s']) };
-  const drawn = buildClusterFromSpec('boots-in-any-order', {
+  const generated = buildClusterFromSpec('boots-in-any-order', {
     ...specWithRoutes({ standby: chance(random, 0.8) }),
     net,
   });
@@ -40,13 +40,13 @@ function bootsInAnyOrder(random: Random): GeneratedClusterAndSchedule {
     faultAt(FIRST_INJECTION_MS + 1, 'cut alpha.eth0', late()),
     faultAt(FIRST_INJECTION_MS + 3, 'power-off alpha', offMs),
   ];
-  if (drawn.switches.length > 1 && chance(random, 0.6))
+  if (generated.switches.length > 1 && chance(random, 0.6))
     injections.push(faultAt(FIRST_INJECTION_MS + 2, 'cut alpha.eth1', late()));
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 12_500 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 12_500 }) };
 }
 
 function setDownAndUp(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('set-down-and-up', {
+  const generated = buildClusterFromSpec('set-down-and-up', {
     ...specWithRoutes({ standby: chance(random, 0.4) }),
   });
   const injections = Array.from({ length: pick(random, [1, 1, 2, 3]) }, (_, n) =>
@@ -56,18 +56,18 @@ function setDownAndUp(random: Random): GeneratedClusterAndSchedule {
       Math.round(pick(random, [1, random.between(1, 50), random.between(50, 800)])),
     ),
   );
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 7000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 7000 }) };
 }
 
 function networkRestart(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '4s']) };
-  const drawn = buildClusterFromSpec('network-restart', {
+  const generated = buildClusterFromSpec('network-restart', {
     ...specWithRoutes({ standby: chance(random, 0.5) }),
     net,
   });
   const downMs = Math.round(random.between(20, pick(random, [100, 800, 4000])));
   const injections = [faultAt(FIRST_INJECTION_MS + random.between(0, 600), 'ifdown alpha.eth0', downMs)];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
 }
 
 export const LINK_STATE_STRATEGIES: Record<string, FaultInjectionStrategy> = {

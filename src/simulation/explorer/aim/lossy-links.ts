@@ -23,7 +23,7 @@ const MEASURED_BY_MS: Ms = 7000;
 /** This is long enough for a test to blame an interface, rightly or not. */
 const FAULTS_FOR_MS: Ms = 6000;
 
-type Draw = (random: Random, drawn: GeneratedCluster) => string;
+type Draw = (random: Random, generated: GeneratedCluster) => string;
 
 const direction = (random: Random): string => pick(random, ['in', 'out', 'out', 'both']);
 const percent = (random: Random): number => pick(random, [5, 10, 20, 20, 30]);
@@ -66,18 +66,18 @@ function generateCluster(random: Random): GeneratedCluster {
 }
 
 function lossyLinks(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateCluster(random.stream('cluster'));
+  const generated = generateCluster(random.stream('cluster'));
   const culprit = pickWeighted<Draw | null>(random, [
     [8, lossyCable],
     [2, largeFrames],
     [1, periodicBursts],
-    [drawn.switches.includes('right') ? 5 : 0, lossyTrunk],
+    [generated.switches.includes('right') ? 5 : 0, lossyTrunk],
     [6, null],
   ]);
   const others = pick(random, culprit === null ? [1, 2, 3] : [0, 0, 1, 2]);
   const draws = [...(culprit ? [culprit] : []), ...Array.from({ length: others }, () => pick(random, INNOCENT_FAULTS))];
   const injections = draws.map((draw): Injection => {
-    const fault = draw(random, drawn);
+    const fault = draw(random, generated);
     const endsByItself = /for( \w+)? \d+ms$/.test(fault);
     return faultAt(
       MEASURED_BY_MS + random.between(0, 2000),
@@ -89,9 +89,11 @@ function lossyLinks(random: Random): GeneratedClusterAndSchedule {
     endsAt: MEASURED_BY_MS + 1000 + FAULTS_FOR_MS,
     awaitsLiveness: true,
     stableForMs: 500,
-    driftPpm: chance(random, 0.2) ? Object.fromEntries(drawn.nodes.map((it) => [it, pick(random, [-1000, 1000])])) : {},
+    driftPpm: chance(random, 0.2)
+      ? Object.fromEntries(generated.nodes.map((it) => [it, pick(random, [-1000, 1000])]))
+      : {},
   });
-  return { drawn, schedule };
+  return { generated, schedule };
 }
 
 export const LOSSY_LINK_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -24,12 +24,12 @@ import {
  * enforce its lease. The node loses contact with all other nodes meanwhile.
  */
 function pauseDuringGateWrite(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('stop-in-the-gate', { nodes: 3 });
+  const generated = buildClusterFromSpec('stop-in-the-gate', { nodes: 3 });
   const holder = pick(random, ['first', 'second']);
   const nth = pick(random, [1, 2, 2, 2, 5]);
   const forMs = Math.round(random.between(950, 2500));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         movePackageAt(CLUSTER_FORMED_BY_MS, holder),
@@ -44,10 +44,10 @@ function pauseDuringGateWrite(random: Random): GeneratedClusterAndSchedule {
 
 /** Manually adds a floating address back on the node that it just left, while that node serves another package. */
 function leftover(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('leftover', { nodes: 2, arbiter: 'etcd', packages: TWO_PACKAGES });
+  const generated = buildClusterFromSpec('leftover', { nodes: 2, arbiter: 'etcd', packages: TWO_PACKAGES });
   const at = FIRST_INJECTION_MS + random.between(100, 1500);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'first', 'mail'),
       movePackageAt(CLUSTER_FORMED_BY_MS + 100, 'first'),
@@ -63,7 +63,7 @@ function leftover(random: Random): GeneratedClusterAndSchedule {
  */
 function movesOnOldKernels(random: Random): GeneratedClusterAndSchedule {
   const nodes = ['alpha', 'beta', 'gamma'];
-  const drawn = buildClusterFromSpec('moves-on-old-kernels', {
+  const generated = buildClusterFromSpec('moves-on-old-kernels', {
     nodes: 3,
     packages: TWO_PACKAGES,
     topology: { oldKernels: nodes },
@@ -78,26 +78,26 @@ function movesOnOldKernels(random: Random): GeneratedClusterAndSchedule {
     );
   if (chance(random, 0.4))
     injections.push(faultAt(CLUSTER_FORMED_BY_MS + 2500, 'isolate second', FAULT_DURATION_UNTIL_RECOVERY_MS));
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /** Makes the package's primary node repeatedly return for a short time and fail again. */
 function primaryNodeFlaps(random: Random): GeneratedClusterAndSchedule {
   const packages = { web: { addresses: ['10.77.0.100'], failback: 'automatic' } };
-  const drawn = buildClusterFromSpec('home-comes-and-goes', { nodes: 3, packages });
+  const generated = buildClusterFromSpec('home-comes-and-goes', { nodes: 3, packages });
   const offMs = Math.round(random.between(1200, 2000));
   const upMs = Math.round(random.between(1500, 3500));
   const injections = Array.from({ length: 4 }, (_, n) =>
     faultAt(FIRST_INJECTION_MS + n * (offMs + upMs), 'kill alpha', offMs),
   );
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 function holderDead(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('holder-dead', { nodes: 3 });
+  const generated = buildClusterFromSpec('holder-dead', { nodes: 3 });
   const holder = pick(random, ['first', 'second']);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         movePackageAt(CLUSTER_FORMED_BY_MS, holder),
@@ -120,7 +120,7 @@ function holderDead(random: Random): GeneratedClusterAndSchedule {
  * slow to keep a lease. All other nodes are healthy, and the fault outlasts the request timeout.
  */
 function nodeFailsDuringMove(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('ill-in-a-move', { nodes: pick(random, [3, 4, 5]), timing: 'default' });
+  const generated = buildClusterFromSpec('ill-in-a-move', { nodes: pick(random, [3, 4, 5]), timing: 'default' });
   const failing = pick(random, ['third', 'third', 'second']);
   const how = pick(random, [
     `power-off ${failing}`,
@@ -130,7 +130,7 @@ function nodeFailsDuringMove(random: Random): GeneratedClusterAndSchedule {
     `delay 400ms ${failing}.eth0`,
   ]);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         movePackageAt(FIRST_INJECTION_MS, 'third'),
@@ -145,10 +145,13 @@ function nodeFailsDuringMove(random: Random): GeneratedClusterAndSchedule {
 
 /** Moves a package to a node shortly after that node has found that it cannot write its state. */
 function moveToAFullDisk(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('move-to-a-full-disk', { nodes: pick(random, [3, 4]), packages: TWO_PACKAGES });
+  const generated = buildClusterFromSpec('move-to-a-full-disk', {
+    nodes: pick(random, [3, 4]),
+    packages: TWO_PACKAGES,
+  });
   const moveAt = FIRST_INJECTION_MS + Math.round(random.between(1100, 2500));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       faultAt(
         FIRST_INJECTION_MS,
@@ -163,21 +166,21 @@ function moveToAFullDisk(random: Random): GeneratedClusterAndSchedule {
 
 /** Replays all frames that have passed through a switch. */
 function replayed(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('replayed', { nodes: 2, arbiter: 'etcd', standby: chance(random, 0.5) });
+  const generated = buildClusterFromSpec('replayed', { nodes: 2, arbiter: 'etcd', standby: chance(random, 0.5) });
   const injections = [FIRST_INJECTION_MS, FIRST_INJECTION_MS + random.between(200, 900)].map((at) =>
     faultAt(at, 'replay left'),
   );
   if (chance(random, 0.5)) injections.push(faultAt(FIRST_INJECTION_MS - 400, 'kill second', 1));
   if (chance(random, 0.5)) injections.push(faultAt(FIRST_INJECTION_MS + 100, 'corrupt 30%', 1000));
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /** Restarts one node with a different configuration file, and then isolates a second node. */
 function otherFile(random: Random): GeneratedClusterAndSchedule {
   const later = { timing: { ...FAST_ELECTION_TIMING, margin: '35ms' } };
-  const drawn = buildClusterFromSpec('other-file', { nodes: 3, story: { later } });
+  const generated = buildClusterFromSpec('other-file', { nodes: 3, story: { later } });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'first'),
       faultAt(FIRST_INJECTION_MS, 'new-file third'),
@@ -190,13 +193,13 @@ function otherFile(random: Random): GeneratedClusterAndSchedule {
 /** Restarts one node with a draft, which must not become active, and then disturbs another node. */
 function loneDraft(random: Random): GeneratedClusterAndSchedule {
   const later = { timing: { ...FAST_ELECTION_TIMING, margin: '35ms' } };
-  const drawn = buildClusterFromSpec('lone-draft', { nodes: 3, story: { later } });
+  const generated = buildClusterFromSpec('lone-draft', { nodes: 3, story: { later } });
   const [editor, other] = pick(random, [
     ['first', 'second'],
     ['third', 'first'],
   ]);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'first'),
       faultAt(FIRST_INJECTION_MS, `draft-file ${editor}`),
@@ -226,13 +229,17 @@ function addressesChange(random: Random): GeneratedClusterAndSchedule {
     },
     { mail: { nodes, resources: resources('10.77.0.110') } },
   ]);
-  const drawn = buildClusterFromSpec('addresses-change', { nodes: 3, packages, story: { later: { packages: later } } });
+  const generated = buildClusterFromSpec('addresses-change', {
+    nodes: 3,
+    packages,
+    story: { later: { packages: later } },
+  });
   const ends = pick(random, [
     faultAt(FIRST_INJECTION_MS + 1, 'restart first'),
     faultAt(FIRST_INJECTION_MS + 1, 'kill first', 1),
   ]);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [movePackageAt(CLUSTER_FORMED_BY_MS, 'first'), faultAt(FIRST_INJECTION_MS, 'new-file first'), ends],
       {
@@ -244,12 +251,12 @@ function addressesChange(random: Random): GeneratedClusterAndSchedule {
 
 /** Manually adds a floating address, followed by an unmanaged address in the same subnet. */
 function serviceAddressFirst(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('service-address-first', { nodes: 3 });
+  const generated = buildClusterFromSpec('service-address-first', { nodes: 3 });
   const to = pick(random, ['alpha', 'beta']);
   const added = ['10.77.0.100/16', '10.77.0.50/16'].map((address) =>
     faultAt(FIRST_INJECTION_MS, `add-address ${to}.eth0 ${address}`),
   );
-  return { drawn, schedule: buildSchedule([movePackageAt(CLUSTER_FORMED_BY_MS, 'alpha'), ...added]) };
+  return { generated, schedule: buildSchedule([movePackageAt(CLUSTER_FORMED_BY_MS, 'alpha'), ...added]) };
 }
 
 /**
@@ -257,10 +264,10 @@ function serviceAddressFirst(random: Random): GeneratedClusterAndSchedule {
  * it.
  */
 function silentConflictingHost(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('stranger-answers', { nodes: 3, packages: TWO_PACKAGES });
-  const claimed = pick(random, drawn.addresses);
+  const generated = buildClusterFromSpec('stranger-answers', { nodes: 3, packages: TWO_PACKAGES });
+  const claimed = pick(random, generated.addresses);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         faultAt(
@@ -278,10 +285,10 @@ function silentConflictingHost(random: Random): GeneratedClusterAndSchedule {
 
 /** Restarts a voter with an empty disk while the voters are about to be changed or partitioned. */
 function diskLost(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('disk-lost', { nodes: 3 });
+  const generated = buildClusterFromSpec('disk-lost', { nodes: 3 });
   const cut = FIRST_INJECTION_MS - random.between(50, 400);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'first'),
       ...(chance(random, 0.5) ? [faultAt(cut, 'isolate first', FIRST_INJECTION_MS - cut + 20)] : []),
@@ -299,7 +306,7 @@ function diskLost(random: Random): GeneratedClusterAndSchedule {
  */
 function diskLostInASplit(random: Random): GeneratedClusterAndSchedule {
   const packages = { ...TWO_PACKAGES, mail: { ...TWO_PACKAGES.mail, enabled: false } };
-  const drawn = buildClusterFromSpec('disk-lost-in-a-split', { nodes: 5, packages });
+  const generated = buildClusterFromSpec('disk-lost-in-a-split', { nodes: 5, packages });
   const start = (at: number, node: string, to: string): Injection => ({
     at,
     do: 'ask',
@@ -309,7 +316,7 @@ function diskLostInASplit(random: Random): GeneratedClusterAndSchedule {
   const lost = FIRST_INJECTION_MS + random.between(350, 500);
   const joins = lost + 250;
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       faultAt(FIRST_INJECTION_MS, 'split first,second|third,fourth,fifth', joins - FIRST_INJECTION_MS),
       start(FIRST_INJECTION_MS + 330, 'third', 'third'),
@@ -324,10 +331,10 @@ function diskLostInASplit(random: Random): GeneratedClusterAndSchedule {
 
 /** Shuts a node down cleanly while it has addresses and settings that baton does not manage. */
 function foreignAndStop(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('foreign-and-stop', { nodes: 2, arbiter: 'etcd', standby: true });
-  const node = pick(random, drawn.nodes);
+  const generated = buildClusterFromSpec('foreign-and-stop', { nodes: 2, arbiter: 'etcd', standby: true });
+  const node = pick(random, generated.nodes);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         faultAt(
@@ -344,7 +351,7 @@ function foreignAndStop(random: Random): GeneratedClusterAndSchedule {
 }
 
 function macFollows(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('mac-follows', {
+  const generated = buildClusterFromSpec('mac-follows', {
     nodes: 2,
     standby: true,
     packages: {},
@@ -354,7 +361,7 @@ function macFollows(random: Random): GeneratedClusterAndSchedule {
   });
   const fault = `${pick(random, ['cut', 'drop in', 'drop both'])} alpha.eth0`;
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([faultAt(FIRST_INJECTION_MS, fault, random.between(500, 3000))], {
       endsAt: FIRST_INJECTION_MS + 5000,
     }),
@@ -363,10 +370,10 @@ function macFollows(random: Random): GeneratedClusterAndSchedule {
 
 /** Kills or restarts a daemon, which comes back before its lease expires. */
 function restarts(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('restarts', { nodes: 3, packages: TWO_PACKAGES });
+  const generated = buildClusterFromSpec('restarts', { nodes: 3, packages: TWO_PACKAGES });
   const how = pick(random, ['first', 'second', 'third']);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, how),
       chance(random, 0.5)
@@ -381,11 +388,11 @@ function restarts(random: Random): GeneratedClusterAndSchedule {
  * the daemon's saved state shows that a failover was in progress.
  */
 function killedDuringNicFailover(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('killed-in-a-switch', { ...clusterSpecWithRoutes(2), nodes: 2 });
+  const generated = buildClusterFromSpec('killed-in-a-switch', { ...clusterSpecWithRoutes(2), nodes: 2 });
   const nth = 1 + Math.floor(random.between(0, 20));
   const backAfterMs = pick(random, [600, 600, 900, FAULT_DURATION_UNTIL_RECOVERY_MS]);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         faultAt(FIRST_INJECTION_MS, `kill-at alpha ${nth}`),

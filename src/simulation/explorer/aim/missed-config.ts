@@ -50,10 +50,10 @@ function withMove(ground: StrategyClusterSpec, source: string, destination: stri
         mail: { nodes: [destination, source], addresses: ['10.77.0.110', ...mail] },
       },
     });
-  const drawn = draw(['10.77.0.101'], []);
+  const generated = draw(['10.77.0.101'], []);
   const more = draw(['10.77.0.101', '10.77.0.102'], []).scenario.cluster;
   const moved = draw([], ['10.77.0.101']).scenario.cluster;
-  return { ...drawn, scenario: { ...drawn.scenario, files: { more, moved } } };
+  return { ...generated, scenario: { ...generated.scenario, files: { more, moved } } };
 }
 
 function applying(at: Ms, node: string, file: string): Injection[] {
@@ -76,7 +76,7 @@ function commitWithoutState(random: Random): GeneratedClusterAndSchedule {
   ];
   // With a package of its own, alpha remains the coordinator.
   const packages = { files: { nodes: ['alpha', slow], addresses: ['10.77.0.120'] } };
-  const drawn = withMove({ nodes: 5, packages }, source, destination);
+  const generated = withMove({ nodes: 5, packages }, source, destination);
   const earlier = chance(random, 0.5) ? applying(CONFIG_CHANGE_AT_MS, COORDINATOR_PLACEHOLDER, 'more') : [];
   const at = CONFIG_CHANGE_AT_MS + (earlier.length > 0 ? PROBATION_OVER_MS : 0) + random.between(0, 200);
   const injections = [
@@ -87,7 +87,7 @@ function commitWithoutState(random: Random): GeneratedClusterAndSchedule {
     faultAt(at + UNSENT_MS, `drop in ${destination}.eth0`, random.between(300, 500)),
     faultAt(at + UNSENT_MS, `drop out ${destination}.eth0`, random.between(500, 1200)),
   ];
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /**
@@ -96,15 +96,15 @@ function commitWithoutState(random: Random): GeneratedClusterAndSchedule {
  */
 function lostProposal(random: Random): GeneratedClusterAndSchedule {
   const [source, destination] = shuffled(random, ['alpha', 'beta', 'gamma']) as [string, string];
-  const drawn = withMove({ nodes: 3 }, source, destination);
+  const generated = withMove({ nodes: 3 }, source, destination);
   const injections = [
     ...applying(CONFIG_CHANGE_AT_MS, COORDINATOR_PLACEHOLDER, 'moved'),
     faultAt(CONFIG_CHANGE_AT_MS - 1, 'freeze gamma', CHECKED_MS),
     faultAt(CONFIG_CHANGE_AT_MS + UNSENT_MS, `drop out ${COORDINATOR_PLACEHOLDER}.eth0`, 3 * CHECKED_MS),
     faultAt(CONFIG_CHANGE_AT_MS + 2 * CHECKED_MS, `isolate ${COORDINATOR_PLACEHOLDER}`, random.between(3500, 5000)),
-    ...(chance(random, 0.7) ? applying(CONFIG_CHANGE_AT_MS + 3000, pick(random, drawn.nodes), 'moved') : []),
+    ...(chance(random, 0.7) ? applying(CONFIG_CHANGE_AT_MS + 3000, pick(random, generated.nodes), 'moved') : []),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: CONFIG_CHANGE_AT_MS + 6000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: CONFIG_CHANGE_AT_MS + 6000 }) };
 }
 
 /**
@@ -112,7 +112,7 @@ function lostProposal(random: Random): GeneratedClusterAndSchedule {
  * off.
  */
 function returnsAlone(random: Random): GeneratedClusterAndSchedule {
-  const drawn = withMove({ nodes: 2, arbiter: pick(random, ['etcd', 'disk'] as const) }, 'alpha', 'beta');
+  const generated = withMove({ nodes: 2, arbiter: pick(random, ['etcd', 'disk'] as const) }, 'alpha', 'beta');
   const at = CONFIG_CHANGE_AT_MS + 3500;
   const goneAt = at + random.between(50, PROBATION_OVER_MS);
   const injections = [
@@ -120,5 +120,5 @@ function returnsAlone(random: Random): GeneratedClusterAndSchedule {
     ...applying(at, 'alpha', 'moved'),
     faultAt(goneAt, 'power-off alpha', FAULT_DURATION_UNTIL_RECOVERY_MS),
   ];
-  return { drawn, schedule: buildSchedule(injections, { healsAll: false }) };
+  return { generated, schedule: buildSchedule(injections, { healsAll: false }) };
 }

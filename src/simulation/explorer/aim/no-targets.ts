@@ -24,7 +24,7 @@ function separateInterfaces(random: Random): GeneratedClusterAndSchedule {
     addresses: [`10.77.0.${host}/24`],
     probes: isQuiet ? [] : [target],
   });
-  const drawn = buildClusterFromSpec('no-targets', {
+  const generated = buildClusterFromSpec('no-targets', {
     nodes: 2,
     privates: 1,
     timing: pick(random, ['default', 'default', 'calm']),
@@ -38,14 +38,14 @@ function separateInterfaces(random: Random): GeneratedClusterAndSchedule {
     },
   });
   const faults = Array.from({ length: between(1, 4) }, () => {
-    const stall = `freeze-for ${pick(random, drawn.nodes)} ${between(100, 400)}ms`;
+    const stall = `freeze-for ${pick(random, generated.nodes)} ${between(100, 400)}ms`;
     const at = FIRST_FAULT_MS + between(0, 4000);
     return chance(random, 0.2)
       ? faultAt(at, stall)
       : faultAt(at, pick(random, pick(random, [STANDBY_FAULTS, SWITCH_FAULTS])), between(300, 6000));
   });
   const endsAt = FIRST_FAULT_MS + 9000;
-  return { drawn, schedule: buildSchedule(faults, { isMild: true, mildFromMs: FIRST_FAULT_MS, endsAt }) };
+  return { generated, schedule: buildSchedule(faults, { isMild: true, mildFromMs: FIRST_FAULT_MS, endsAt }) };
 }
 
 export const NO_TARGET_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -34,13 +34,13 @@ export function movePackageAt(at: Ms, to: string, moved = 'web'): Injection {
  */
 function coordinatorCutOff(random: Random, othersRestart: boolean): GeneratedClusterAndSchedule {
   const nodes = pick(random, [3, 3, 5]);
-  const drawn = buildClusterFromSpec('coordinator-cut-off', { nodes });
+  const generated = buildClusterFromSpec('coordinator-cut-off', { nodes });
   const others = ['second', 'third', 'fourth', 'fifth'].slice(0, nodes - 1);
   const restarts = others.map((name) => faultAt(FIRST_INJECTION_MS + random.between(-200, 0), `kill ${name}`, 1));
   const comesBack = !othersRestart && chance(random, 0.5);
   const deaf = comesBack ? shuffled(random, others).slice(others.length / 2) : [];
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageToCoordinatorAt(),
       faultAt(
@@ -58,10 +58,10 @@ function coordinatorCutOff(random: Random, othersRestart: boolean): GeneratedClu
 
 function coordinatorAndHolder(random: Random): GeneratedClusterAndSchedule {
   const nodes = pick(random, [4, 5, 5]);
-  const drawn = buildClusterFromSpec('coordinator-and-holder', { nodes });
+  const generated = buildClusterFromSpec('coordinator-and-holder', { nodes });
   const rest = ['third', 'fourth', 'fifth'].slice(0, nodes - 2).join(',');
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, 'second'),
       faultAt(FIRST_INJECTION_MS, `split first,second|${rest}`, FAULT_DURATION_UNTIL_RECOVERY_MS),
@@ -76,9 +76,9 @@ function coordinatorAndHolder(random: Random): GeneratedClusterAndSchedule {
 function ownerFrozen(random: Random): GeneratedClusterAndSchedule {
   const stopped = pick(random, ['first', 'second']);
   const forMs = Math.round(random.between(0.6 * LEASE_MS, 2.2 * LEASE_MS));
-  const drawn = buildClusterFromSpec('holder-stopped', { nodes: 3 });
+  const generated = buildClusterFromSpec('holder-stopped', { nodes: 3 });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, stopped),
       faultAt(FIRST_INJECTION_MS, `freeze-for ${stopped} ${forMs}ms`),
@@ -91,11 +91,11 @@ function ownerFrozen(random: Random): GeneratedClusterAndSchedule {
  * flight to it.
  */
 function delayedRenewals(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('late-word', { nodes: 3 });
+  const generated = buildClusterFromSpec('late-word', { nodes: 3 });
   const late = Math.round(random.between(60, 220));
   const holder = pick(random, ['first', 'second']);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, holder),
       faultAt(CLUSTER_FORMED_BY_MS + 200, `delay ${late}ms ${holder}.eth0`, FAULT_DURATION_UNTIL_RECOVERY_MS),
@@ -111,11 +111,11 @@ function delayedRenewals(random: Random): GeneratedClusterAndSchedule {
  * heartbeats.
  */
 function lateAnswers(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('late-answers', { nodes: 3, timing: { poll: '600ms' } });
+  const generated = buildClusterFromSpec('late-answers', { nodes: 3, timing: { poll: '600ms' } });
   const late = Math.round(random.between(100, 180));
   const at = 2600 + random.between(0, 200);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageToCoordinatorAt(1500),
       faultAt(1800, `delay ${late}ms first.eth0`, FAULT_DURATION_UNTIL_RECOVERY_MS),
@@ -127,7 +127,7 @@ function lateAnswers(random: Random): GeneratedClusterAndSchedule {
 
 /** Moves a package while the source node's kernel is slow or its process is paused as it releases the package. */
 function movesWithStops(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('moves-with-stops', {
+  const generated = buildClusterFromSpec('moves-with-stops', {
     nodes: 3,
     packages: pick(random, [ONE_PACKAGE, TWO_PACKAGES]),
   });
@@ -140,7 +140,7 @@ function movesWithStops(random: Random): GeneratedClusterAndSchedule {
   const stop = `pause ${from} ${before} ${1 + Math.floor(random.between(0, 8))} ${Math.round(random.between(50, 900))}ms`;
   const slow = `kernel-slow ${from} ${Math.round(random.between(80, 400))}ms`;
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, from),
       chance(random, 0.7) ? faultAt(FIRST_INJECTION_MS - 1, slow, 900) : faultAt(FIRST_INJECTION_MS - 1, stop),
@@ -154,7 +154,7 @@ function movesWithStops(random: Random): GeneratedClusterAndSchedule {
  * next coordinator receives conflicting commands while the source's lease is still running.
  */
 function moveCountermanded(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec(
+  const generated = buildClusterFromSpec(
     'move-countermanded',
     sometimesWithoutRelays(random, { nodes: pick(random, [3, 3, 4]) }),
   );
@@ -174,18 +174,18 @@ function moveCountermanded(random: Random): GeneratedClusterAndSchedule {
     const request = { ask, package: 'web', ...(ask === 'package-move' && { to: source }) };
     injections.push({ at: FIRST_INJECTION_MS + random.between(20, 900), do: 'ask', node: 'third', request });
   }
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /** Moves packages by operator command, without any fault. */
 function plainMoves(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec(
+  const generated = buildClusterFromSpec(
     'plain-moves',
     sometimesWithoutRelays(random, { nodes: 3, packages: TWO_PACKAGES }),
   );
   const to = (): string => pick(random, ['first', 'second', 'third']);
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageAt(CLUSTER_FORMED_BY_MS, to()),
       movePackageAt(FIRST_INJECTION_MS, to()),
@@ -196,12 +196,12 @@ function plainMoves(random: Random): GeneratedClusterAndSchedule {
 
 /** Partitions the cluster into two halves that both reach the arbiter, although one of them does so only intermittently. */
 function splitThroughArbiter(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('split-through-arbiter', {
+  const generated = buildClusterFromSpec('split-through-arbiter', {
     nodes: pick(random, [2, 2, 4]),
     arbiter: pick(random, ['etcd', 'etcd', 'disk']),
     quorum: { onArbiterLoss: pick(random, ['keep', 'surrender']) },
   });
-  const { nodes } = drawn;
+  const { nodes } = generated;
   const apart = nodes.length === 2 ? 'split first|second' : 'split first,second|third,fourth';
   const injections = [
     movePackageToCoordinatorAt(),
@@ -214,7 +214,7 @@ function splitThroughArbiter(random: Random): GeneratedClusterAndSchedule {
     const forMs = Math.round(random.between(200, 800));
     injections.push(faultAt(FIRST_INJECTION_MS + random.between(0, 300), `freeze-for first ${forMs}ms`));
   }
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 /**
@@ -225,7 +225,7 @@ function ownerLosesAllLinks(random: Random): GeneratedClusterAndSchedule {
   const arbiter = pick(random, ['etcd', 'disk'] as const);
   const nodes = pick(random, [2, 2, 4]);
   const privates = pick(random, [0, 1]);
-  const drawn = buildClusterFromSpec('blind-holder', {
+  const generated = buildClusterFromSpec('blind-holder', {
     nodes,
     privates,
     arbiter,
@@ -243,7 +243,7 @@ function ownerLosesAllLinks(random: Random): GeneratedClusterAndSchedule {
   const other = random.unit();
   const late = Math.round(random.between(300, 3000));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         movePackageToCoordinatorAt(2000),
@@ -263,13 +263,13 @@ function ownerLosesAllLinks(random: Random): GeneratedClusterAndSchedule {
 function fencingFailsAfterHeuristics(random: Random): GeneratedClusterAndSchedule {
   const fenceAgents = [HEURISTICS_FENCE_AGENT, { command: ['/lab/pdu'], timeout: '2s' }];
   const nodes = pick(random, [3, 5]);
-  const drawn = buildClusterFromSpec('looked-around', {
+  const generated = buildClusterFromSpec('looked-around', {
     nodes,
     topology: { fences: { pdu: { shuts: 'power', takes: '50ms' } } },
     file: { fenceAgents },
   });
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageToCoordinatorAt(),
       faultAt(
@@ -291,7 +291,7 @@ function fencingFailsAfterHeuristics(random: Random): GeneratedClusterAndSchedul
 function heartbeatsFirewalled(random: Random): GeneratedClusterAndSchedule {
   const nodes = pick(random, [['alpha', 'beta'], ['alpha', 'beta'], ['alpha'], ['beta']]);
   const packages = { ...ONE_PACKAGE, mail: { addresses: ['10.77.0.110'], nodes } };
-  const drawn = buildClusterFromSpec('heartbeats-kept-out', {
+  const generated = buildClusterFromSpec('heartbeats-kept-out', {
     nodes: 2,
     target: true,
     packages,
@@ -303,7 +303,7 @@ function heartbeatsFirewalled(random: Random): GeneratedClusterAndSchedule {
   const apartAt = Math.round(at + random.between(100, 4000));
   const apart = Math.round(random.between(900, 3500));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(
       [
         ...(secondLeads ? [faultAt(CLUSTER_FORMED_BY_MS, 'kill first', 1500)] : []),
@@ -317,10 +317,10 @@ function heartbeatsFirewalled(random: Random): GeneratedClusterAndSchedule {
 
 /** Erases the arbiter's data after it has voted against the coordinator, which was cut off from it. */
 function arbiterForgets(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('arbiter-forgets', { nodes: 2, arbiter: 'etcd' });
+  const generated = buildClusterFromSpec('arbiter-forgets', { nodes: 2, arbiter: 'etcd' });
   const lost = FIRST_INJECTION_MS + Math.round(random.between(200, 900));
   return {
-    drawn,
+    generated,
     schedule: buildSchedule([
       movePackageToCoordinatorAt(),
       faultAt(FIRST_INJECTION_MS, 'split first|second,arbiter', lost - FIRST_INJECTION_MS),

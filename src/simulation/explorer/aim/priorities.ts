@@ -21,7 +21,7 @@ function changingPriorities(random: Random): GeneratedClusterAndSchedule {
     checks,
     ...(chance(random, 0.8) && { failback: 'automatic', failbackDelay: pick(random, ['0s', '1s', '3s', '7s']) }),
   };
-  const drawn = buildClusterFromSpec('changing-priorities', {
+  const generated = buildClusterFromSpec('changing-priorities', {
     nodes: nodes.length,
     packages: { web },
     ...(nodes.length === 2 && { arbiter: 'etcd' }),
@@ -35,7 +35,7 @@ function changingPriorities(random: Random): GeneratedClusterAndSchedule {
     at += randomDuration(random, [100, 2500]);
     return faultAt(at, fault, randomDuration(random, [300, 5000]));
   });
-  return { drawn, schedule: buildSchedule(injections, { endsAt: at + 5000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: at + 5000 }) };
 }
 
 export const PRIORITY_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -32,7 +32,7 @@ function buildProgramFixture(name: string, random: Random, more = {}): Generated
 }
 
 function inAMove(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildProgramFixture('programs-in-a-move', random);
+  const generated = buildProgramFixture('programs-in-a-move', random);
   const injections = NODES.map((node) =>
     faultAt(FIRST_INJECTION_MS, generateProgramFault(random, `${node} web`), 5000),
   );
@@ -44,11 +44,11 @@ function inAMove(random: Random): GeneratedClusterAndSchedule {
       faultAt(at + randomDuration(random, [5, 1500]), `${how} ${pick(random, NODES.slice(0, 2))}`, lastsMs),
     );
   }
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 function calledOff(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildProgramFixture('start-called-off', random);
+  const generated = buildProgramFixture('start-called-off', random);
   const injections = [faultAt(FIRST_INJECTION_MS, 'program-slow beta web start 170ms', 3000), move(FIRST_INJECTION_MS)];
   const at = FIRST_INJECTION_MS + randomDuration(random, [60, 500]);
   injections.push(
@@ -58,21 +58,21 @@ function calledOff(random: Random): GeneratedClusterAndSchedule {
       randomDuration(random, [10, 3000]),
     ),
   );
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 function dying(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildProgramFixture('programs-die', random);
+  const generated = buildProgramFixture('programs-die', random);
   const apartMs = randomDuration(random, [100, 1000]);
   const injections = Array.from({ length: 8 }, (_, n) =>
     faultAt(FIRST_INJECTION_MS + n * apartMs, pick(random, ['program-die holder web 1', 'program-die holder web 2'])),
   );
   injections.push(faultAt(FIRST_INJECTION_MS + randomDuration(random, [10, 6000]), 'restart holder'));
-  return { drawn, schedule: buildSchedule(injections) };
+  return { generated, schedule: buildSchedule(injections) };
 }
 
 function cutOff(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildProgramFixture('halt-hangs', random);
+  const generated = buildProgramFixture('halt-hangs', random);
   const injections = [
     faultAt(FIRST_INJECTION_MS, 'program-hang alpha web halt', FAULT_DURATION_UNTIL_RECOVERY_MS),
     move(FIRST_INJECTION_MS + randomDuration(random, [1, 400])),
@@ -84,7 +84,7 @@ function cutOff(random: Random): GeneratedClusterAndSchedule {
       randomDuration(random, [900, 4000]),
     ),
   );
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 5000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 5000 }) };
 }
 
 function hungMonitor(random: Random): GeneratedClusterAndSchedule {
@@ -95,19 +95,19 @@ function hungMonitor(random: Random): GeneratedClusterAndSchedule {
   const drawnPrograms = programs(random);
   const resources = [stalled, watched, ...(drawnPrograms['resources'] as unknown[])];
   const web = { addresses: [ADDRESS], ...drawnPrograms, resources };
-  const drawn = buildClusterFromSpec('hung-monitor', { nodes: 3, packages: { web } });
+  const generated = buildClusterFromSpec('hung-monitor', { nodes: 3, packages: { web } });
   const dies = FIRST_INJECTION_MS + randomDuration(random, [600, 8000]);
   const injections = [
     faultAt(FIRST_INJECTION_MS, 'program-monitor-hang alpha web 1', 9000),
     faultAt(dies, `program-die alpha web ${pick(random, [2, 2, 3])}`),
     ...pick(random, [[], [move(dies + randomDuration(random, [1, 900]))], [faultAt(dies + 100, 'restart alpha')]]),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
 }
 
 function withoutFaults(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildProgramFixture('programs-in-peace', random, { timing: 'default' });
-  return { drawn, schedule: buildSchedule([move(CALM_MS), faultAt(CALM_MS + 1000, 'restart holder')]) };
+  const generated = buildProgramFixture('programs-in-peace', random, { timing: 'default' });
+  return { generated, schedule: buildSchedule([move(CALM_MS), faultAt(CALM_MS + 1000, 'restart holder')]) };
 }
 
 export const PROGRAM_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -40,10 +40,15 @@ function quorumBegins(random: Random): GeneratedClusterAndSchedule {
       },
     },
   };
-  const drawn = buildClusterFromSpec('quorum-begins', spec);
+  const generated = buildClusterFromSpec('quorum-begins', spec);
   const pair = buildClusterFromSpec('quorum-begins', { ...spec, nodes: 2, file: { quorum: 'none' } }).scenario.cluster;
-  const next = { quorum: undefined, ...drawn.scenario.cluster };
-  const scenario = { ...drawn.scenario, cluster: pair, files: { next }, differs: hasThirdNode ? { gamma: next } : {} };
+  const next = { quorum: undefined, ...generated.scenario.cluster };
+  const scenario = {
+    ...generated.scenario,
+    cluster: pair,
+    files: { next },
+    differs: hasThirdNode ? { gamma: next } : {},
+  };
   const node = (): string => pick(random, ['alpha', 'beta', COORDINATOR_PLACEHOLDER]);
   const at = APPLY_AT_MS + (chance(random, 0.8) ? random.between(...SWITCH_AFTER_MS) : random.between(0, 1500));
   const split = faultAt(at, pick(random, ['split alpha|beta', `isolate ${node()}`]), random.between(1500, 7000));
@@ -60,5 +65,5 @@ function quorumBegins(random: Random): GeneratedClusterAndSchedule {
     ...['alpha', 'beta'].map((name) => faultAt(APPLY_AT_MS + 1000, `disk-slow ${name} ${pick(random, [5, 40])}`, 1500)),
     ...pick(random, [[split], [split], [crash], [split, crash]]),
   ];
-  return { drawn: { ...drawn, scenario }, schedule: buildSchedule(injections, { endsAt: at + 7000 }) };
+  return { generated: { ...generated, scenario }, schedule: buildSchedule(injections, { endsAt: at + 7000 }) };
 }

@@ -43,8 +43,8 @@ function generateCluster(random: Random, network: NetworkKind, cause: CauseKind)
   });
 }
 
-function generateFaults(random: Random, drawn: GeneratedCluster, network: NetworkKind, cause: CauseKind): string[] {
-  const { nodes, addresses } = drawn;
+function generateFaults(random: Random, generated: GeneratedCluster, network: NetworkKind, cause: CauseKind): string[] {
+  const { nodes, addresses } = generated;
   const affected = chance(random, 0.6) ? nodes : [HOLDER];
   if (cause === 'firewall') return affected.map((node) => `block-service ${node}`);
   if (cause === 'service') return affected.map((node) => `service-off ${node} web`);
@@ -70,7 +70,7 @@ export function generateChange(random: Random, { nodes }: GeneratedCluster, at: 
 
 function unreachable(random: Random): GeneratedClusterAndSchedule {
   const [network, cause] = [pick(random, NETWORKS), pick(random, CAUSES)];
-  const drawn = generateCluster(random.stream('cluster'), network, cause);
+  const generated = generateCluster(random.stream('cluster'), network, cause);
   const at = Math.round(VERIFIED_BY_MS + random.between(0, 4000));
   const forMs = chance(random, 0.8) ? LASTING_MS : randomDuration(random, [300, 8000]);
   // A fault of the probes alone must move nothing (rule S10).
@@ -78,10 +78,10 @@ function unreachable(random: Random): GeneratedClusterAndSchedule {
   const injections =
     isMild && chance(random, 0.4)
       ? [faultAt(0, 'block-probes', at + forMs)]
-      : generateFaults(random, drawn, network, cause).map((fault) => faultAt(at, fault, forMs));
+      : generateFaults(random, generated, network, cause).map((fault) => faultAt(at, fault, forMs));
   if ((cause === 'path' && network === 'bridged') || chance(random, 0.4))
-    injections.push(generateChange(random, drawn, at + randomDuration(random, [100, 5000]), isMild));
-  return { drawn, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
+    injections.push(generateChange(random, generated, at + randomDuration(random, [100, 5000]), isMild));
+  return { generated, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
 }
 
 export const REACHABILITY_STRATEGIES: Record<string, FaultInjectionStrategy> = {

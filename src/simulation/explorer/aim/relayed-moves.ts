@@ -222,14 +222,14 @@ function moveBackUnheard(random: Random, { source, destination }: MovePlan, at: 
 }
 
 /** Adds the configuration files that an operator may apply during the move. */
-function withFiles(drawn: GeneratedCluster, { order, drains }: MovePlan): GeneratedCluster {
-  const packages = drawn.scenario.cluster['packages'] as Record<string, Record<string, unknown>>;
+function withFiles(generated: GeneratedCluster, { order, drains }: MovePlan): GeneratedCluster {
+  const packages = generated.scenario.cluster['packages'] as Record<string, Record<string, unknown>>;
   const { drain: _, ...undrained } = packages['web']!;
   const files = {
     reordered: { packages: { ...packages, web: { ...packages['web'], nodes: [...order].reverse() } } },
     drain: { packages: { ...packages, web: { ...undrained, ...(!drains && { drain: `${DRAIN_MS}ms` }) } } },
   };
-  return { ...drawn, scenario: { ...drawn.scenario, files } };
+  return { ...generated, scenario: { ...generated.scenario, files } };
 }
 
 /** Waits for a step of the relay, or not at all, and then injects a fault or an operator's command. */
@@ -250,7 +250,7 @@ function disturbance(random: Random, plan: MovePlan, at: Ms): Injection[] {
 
 function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const plan = planMove(random.stream('plan'));
-  const drawn = clusterFor(random.stream('cluster'), plan);
+  const generated = clusterFor(random.stream('cluster'), plan);
   const at = RUNNING_BY_MS + (plan.how === 'failback' ? 900 : 0) + Math.floor(random.between(0, 100));
   const isFaultFree = chance(random, 0.15);
   const injections = [...(!isFaultFree && chance(random, 0.3) ? [slowDown(random, plan, at - 50)] : [])];
@@ -268,7 +268,7 @@ function relayedMoves(random: Random): GeneratedClusterAndSchedule {
   const driftPpm = Object.fromEntries(plan.order.map((node) => [node, pick(random, [0, 0, -1000, 1000])]));
   const endsAt = Math.max(...injections.map((one) => one.at)) + (isFaultFree ? DRAIN_MS + 1200 : HEALED_AFTER_MS);
   return {
-    drawn: applies ? withFiles(drawn, plan) : drawn,
+    generated: applies ? withFiles(generated, plan) : generated,
     schedule: buildSchedule(injections, { endsAt, driftPpm, stableForMs: 500 }),
   };
 }

@@ -26,7 +26,7 @@ const TIMING = { poll: '600ms', heartbeat: '200ms', nodeTimeout: '1s', margin: '
 const ETCD_ADDRESS = '10.99.0.9';
 /** The ordinary faults that need a host on the nodes' own layer 2 segment. */
 const LAYER_2_FAULTS = ['claim', 'claim-silently', 'target'];
-/** The ordinary faults that most often take a package from its node. They are drawn as often as all others together. */
+/** The ordinary faults that most often take a package from its node. They are chosen as often as all others together. */
 const FAILOVER_FAULTS = ['power-off', 'kill', 'freeze', 'stop', 'stutter', 'isolate', 'cut', 'drop'];
 const ENDS_DAEMON = /^(?:power-off|kill|stop|restart) /;
 const FAULT_MAX_MS: Ms = 2500;
@@ -55,7 +55,7 @@ export function generateRoutedCluster(
   const gatewayOf = (n: number): string => `10.77.${rackOf(n)}.254`;
   const racks = [...new Set(nodes.map((_, i) => `rack${rackOf(i + 1)}`))];
   const switches = [...racks, 'outside', ...(hasPrivate ? ['blue'] : [])];
-  const drawn = buildClusterFromSpec(name, {
+  const generated = buildClusterFromSpec(name, {
     nodes: nodes.length,
     privates: hasPrivate ? 1 : 0,
     timing,
@@ -91,29 +91,32 @@ export function generateRoutedCluster(
       })),
     },
   });
-  return { ...drawn, switches };
+  return { ...generated, switches };
 }
 
 type Draw = FaultKind['draw'];
 
-function ordinaryFault(random: Random, drawn: GeneratedCluster): ReturnType<Draw> {
-  const kinds = applicableFaultKinds(drawn);
+function ordinaryFault(random: Random, generated: GeneratedCluster): ReturnType<Draw> {
+  const kinds = applicableFaultKinds(generated);
   const names = Object.keys(kinds).filter((name) => !LAYER_2_FAULTS.includes(name));
   const { fault, healAfterMs } = kinds[pick(random, chance(random, 0.5) ? FAILOVER_FAULTS : names)]!.draw(
     random,
-    drawn,
+    generated,
   );
   return { fault, healAfterMs: healAfterMs && Math.min(healAfterMs, FAULT_MAX_MS) };
 }
 
 const lasting =
-  (fault: (random: Random, drawn: GeneratedCluster) => string): Draw =>
-  (random, drawn) => ({ fault: fault(random, drawn), healAfterMs: randomDuration(random, [300, FAULT_MAX_MS]) });
+  (fault: (random: Random, generated: GeneratedCluster) => string): Draw =>
+  (random, generated) => ({
+    fault: fault(random, generated),
+    healAfterMs: randomDuration(random, [300, FAULT_MAX_MS]),
+  });
 
 /** Draws a few injections in quick succession. Each weight belongs to a kind of fault, or to null for a planned move. */
 function generateSchedule(
   random: Random,
-  drawn: GeneratedCluster,
+  generated: GeneratedCluster,
   weights: readonly (readonly [number, Draw | null])[],
   mayPause: boolean,
 ): InjectionSchedule {
@@ -124,12 +127,12 @@ function generateSchedule(
     if (draw === null) {
       const request = {
         ask: 'package-move',
-        package: pick(random, drawn.packages),
-        to: pick(random, drawn.nodes),
+        package: pick(random, generated.packages),
+        to: pick(random, generated.nodes),
       } as const;
-      return { at, do: 'ask', node: pick(random, drawn.nodes), request };
+      return { at, do: 'ask', node: pick(random, generated.nodes), request };
     }
-    const { fault, healAfterMs } = draw(random, drawn);
+    const { fault, healAfterMs } = draw(random, generated);
     return faultAt(at, fault, healAfterMs);
   });
   const pauses = mayPause && chance(random, 0.3) ? { chance: 0.005, maxMs: 1500 } : NO_PROCESS_PAUSES;
@@ -143,12 +146,14 @@ function generateSchedule(
     pauses: { effect: pauses, gate: pauses },
     healsAll: chance(random, 0.7),
     stableForMs: isRouteLost ? 2000 : 500,
-    driftPpm: chance(random, 0.3) ? Object.fromEntries(drawn.nodes.map((it) => [it, pick(random, [-1000, 1000])])) : {},
+    driftPpm: chance(random, 0.3)
+      ? Object.fromEntries(generated.nodes.map((it) => [it, pick(random, [-1000, 1000])]))
+      : {},
   });
 }
 
 function routed(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateRoutedCluster(random.stream('cluster'), 'routed', (nodes) => ({
+  const generated = generateRoutedCluster(random.stream('cluster'), 'routed', (nodes) => ({
     web: {
       addresses: chance(random, 0.25) ? ['192.0.2.100', '2001:db8::100'] : ['192.0.2.100'],
       ...(chance(random, 0.25) && { failback: 'automatic' }),
@@ -163,7 +168,7 @@ function routed(random: Random): GeneratedClusterAndSchedule {
     [5, lasting(() => 'router-off')],
     [5, lasting((r, d) => `bgp-off ${pickNode(r, d)}`)],
   ] as const;
-  return { drawn, schedule: generateSchedule(random.stream('schedule'), drawn, weights, true) };
+  return { generated, schedule: generateSchedule(random.stream('schedule'), generated, weights, true) };
 }
 
 function providers(random: Random): GeneratedClusterAndSchedule {
@@ -182,7 +187,7 @@ function providers(random: Random): GeneratedClusterAndSchedule {
     };
   };
   const options = { topology: { provider }, isBridged };
-  const drawn = generateRoutedCluster(random.stream('cluster'), 'providers', generatePackages, options);
+  const generated = generateRoutedCluster(random.stream('cluster'), 'providers', generatePackages, options);
   const isProviderAlone = chance(random, 0.25);
   const reassign: Draw = (r, { nodes }) => ({
     fault: `provider-reassign ${pick(r, addresses)} ${pick(r, nodes)}`,
@@ -197,7 +202,7 @@ function providers(random: Random): GeneratedClusterAndSchedule {
     [8, lasting((r, d) => `provider-late ${pickNode(r, d)}`)],
     [4, reassign],
   ] as const;
-  return { drawn, schedule: generateSchedule(random.stream('schedule'), drawn, weights, !isProviderAlone) };
+  return { generated, schedule: generateSchedule(random.stream('schedule'), generated, weights, !isProviderAlone) };
 }
 
 export const ROUTED_STRATEGIES: Record<string, FaultInjectionStrategy> = {

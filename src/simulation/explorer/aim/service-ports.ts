@@ -64,13 +64,13 @@ function servicePorts(random: Random): GeneratedClusterAndSchedule {
   const isMild = chance(random, 0.5);
   const cause = pick<Cause>(random, isMild ? HARMLESS_CHANGES : OUTAGES);
   const { port, keys } = pick(random, cause === 'health-url' ? SERVICES.slice(0, 1) : SERVICES);
-  const drawn = generateCluster(random.stream('cluster'), keys, cause, isMild && chance(random, 0.35));
+  const generated = generateCluster(random.stream('cluster'), keys, cause, isMild && chance(random, 0.35));
   const at = Math.round(PROVEN_BY_MS + random.between(0, 2000));
   const forMs = chance(random, 0.8) ? LASTING_MS : randomDuration(random, [300, 8000]);
-  const injections = generateFaults(random, drawn, cause, port).map((fault) => faultAt(at, fault, forMs));
+  const injections = generateFaults(random, generated, cause, port).map((fault) => faultAt(at, fault, forMs));
   if (chance(random, 0.4))
-    injections.push(generateChange(random, drawn, at + randomDuration(random, [100, 5000]), isMild));
-  return { drawn, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
+    injections.push(generateChange(random, generated, at + randomDuration(random, [100, 5000]), isMild));
+  return { generated, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
 }
 
 export const SERVICE_PORT_STRATEGIES: Record<string, FaultInjectionStrategy> = {

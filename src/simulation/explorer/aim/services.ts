@@ -27,7 +27,7 @@ function servicesDie(random: Random): GeneratedClusterAndSchedule {
   // Only a check with the default timing detects crashes.
   const checks = [chance(random.stream('default timing'), 0.4) ? { tcp: 80 } : check];
   const packages = { web: { addresses: ['10.77.0.100'], checks } };
-  const drawn = buildClusterFromSpec('services-die', { nodes: 3, packages });
+  const generated = buildClusterFromSpec('services-die', { nodes: 3, packages });
   const apartMs = pick(random, [20, 300, 1500]);
   const injections = shuffled(random, PLACEHOLDERS).map((part, n) =>
     faultAt(
@@ -40,7 +40,7 @@ function servicesDie(random: Random): GeneratedClusterAndSchedule {
     const how = pick(random, ['isolate second', 'freeze second', 'kill second', 'delay 100ms']);
     injections.push(faultAt(Math.round(FIRST_INJECTION_MS + random.between(0, 1500)), how, 1500));
   }
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 6000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 6000 }) };
 }
 
 export const SERVICE_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -24,7 +24,7 @@ const QUORUMS: readonly StrategyClusterSpec[] = [
 /** The active node falls silent for about `nodeTimeout`, while it is the coordinator, or before the role has followed it. */
 function silenceActiveNode(random: Random): GeneratedClusterAndSchedule {
   const between = (from: Ms, to: Ms): Ms => Math.round(random.between(from, to));
-  const drawn = buildClusterFromSpec('short-silence', {
+  const generated = buildClusterFromSpec('short-silence', {
     ...pick(random, QUORUMS),
     target: true,
     ...(chance(random, 0.5) && { timing: 'default' }),
@@ -40,7 +40,7 @@ function silenceActiveNode(random: Random): GeneratedClusterAndSchedule {
     faultAt(at, `isolate ${active}`, forMs),
     faultAt(at, `kill ${active}`, forMs - 300),
   ]);
-  const other = pick(random, others.slice(0, drawn.nodes.length - 1));
+  const other = pick(random, others.slice(0, generated.nodes.length - 1));
   const complications: Injection[][] = [
     [],
     [faultAt(at + between(-300, 600), `freeze-for ${other} ${between(200, 900)}ms`)],
@@ -48,7 +48,7 @@ function silenceActiveNode(random: Random): GeneratedClusterAndSchedule {
     [faultAt(at - between(300, 1500), `block ${active} ${other}`, 3000)],
   ];
   const move = movePackageAt(MOVE_AT_MS, active);
-  return { drawn, schedule: buildSchedule([move, silence, ...pick(random, complications)]) };
+  return { generated, schedule: buildSchedule([move, silence, ...pick(random, complications)]) };
 }
 
 export const SHORT_SILENCE_STRATEGIES: Record<string, FaultInjectionStrategy> = {

@@ -51,7 +51,7 @@ export class Site {
   /** The nodes, followed by the arbiter if there is one. */
   readonly voters: readonly string[];
   lastShutDown: string | null = null;
-  readonly #drawn: GeneratedCluster;
+  readonly #generated: GeneratedCluster;
   readonly #injections: Injection[] = [];
   /** Maps each voter that is off to the fault that its boot heals. */
   readonly #off = new Map<string, FaultInjection>();
@@ -60,7 +60,7 @@ export class Site {
   constructor(random: Random, spec: SiteSpec = {}) {
     const nodes = spec.nodes ?? pickWeighted(random, [[8, 2], [7, 3], [2, 4], [3, 5]]); // prettier-ignore
     const hasArbiter = !spec.hasTieBreakerOnNode && chance(random, nodes === 2 ? 1 : nodes === 4 ? 0.6 : 0.2);
-    this.#drawn = buildClusterFromSpec('procedure', {
+    this.#generated = buildClusterFromSpec('procedure', {
       nodes,
       ...(hasArbiter && { arbiter: pick(random, ['etcd', 'disk'] as const) }),
       hasTieBreakerOnNode: !hasArbiter && (spec.hasTieBreakerOnNode ?? chance(random.stream('tie-breaker'), 0.3)),
@@ -71,7 +71,7 @@ export class Site {
           ? { db: DATABASE, ...(chance(random, 0.4) && ONE_PACKAGE) }
           : ONE_PACKAGE,
     });
-    this.nodes = this.#drawn.nodes;
+    this.nodes = this.#generated.nodes;
     this.voters = hasArbiter ? [...this.nodes, ARBITER] : this.nodes;
   }
 
@@ -126,7 +126,7 @@ export class Site {
 
   /** Runs `node fenced` for each node that is off, if an exclusive package may be waiting for it. */
   confirmFenced(): this {
-    if (!this.#drawn.packages.includes('db')) return this;
+    if (!this.#generated.packages.includes('db')) return this;
     for (const name of this.off) if (name !== ARBITER) this.command(`node fenced ${name}`).wait(100);
     return this;
   }
@@ -149,6 +149,6 @@ export class Site {
       awaitsLiveness: true,
       stableForMs: 1000,
     });
-    return { drawn: this.#drawn, schedule };
+    return { generated: this.#generated, schedule };
   }
 }

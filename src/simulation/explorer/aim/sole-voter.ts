@@ -32,7 +32,11 @@ function betaAwayUntil(random: Random, backAt: Ms): Injection[] {
  * fails permanently, at any time before or after beta has its vote back.
  */
 function peerReturnsToSoleVoter(random: Random): GeneratedClusterAndSchedule {
-  const drawn = buildClusterFromSpec('sole-voter', { nodes: 2, arbiter: 'etcd', quorum: { onArbiterLoss: 'keep' } });
+  const generated = buildClusterFromSpec('sole-voter', {
+    nodes: 2,
+    arbiter: 'etcd',
+    quorum: { onArbiterLoss: 'keep' },
+  });
   const backAt = ALONE_BY_MS + Math.round(random.between(0, 300));
   const hitAt = backAt + Math.round(random.between(-200, 200));
   const forMs = Math.round(random.between(100, 1500));
@@ -48,14 +52,17 @@ function peerReturnsToSoleVoter(random: Random): GeneratedClusterAndSchedule {
     `${pick(random, ['freeze', 'kill', 'isolate'])} alpha`,
     FAULT_DURATION_UNTIL_RECOVERY_MS,
   );
-  return { drawn, schedule: buildSchedule([...betaAwayUntil(random, backAt), hit, fails], { endsAt: failsAt + 2000 }) };
+  return {
+    generated,
+    schedule: buildSchedule([...betaAwayUntil(random, backAt), hit, fails], { endsAt: failsAt + 2000 }),
+  };
 }
 
 /** Lets beta return, with `quorum: none`, while the daemon of the last node hangs, is dead or has just come back. */
 function peerReturnsToLastNode(random: Random): GeneratedClusterAndSchedule {
   const mac = chance(random, 0.3) ? { mac: '02:00:5e:00:01:10' } : {};
   const packages = { web: { addresses: [{ address: pick(random, ['10.77.0.100', 'fd77::100']), ...mac }] } };
-  const drawn = buildClusterFromSpec('last-node', {
+  const generated = buildClusterFromSpec('last-node', {
     nodes: 2,
     packages,
     file: { quorum: 'none', ...drawTargetLoss(random) },
@@ -70,7 +77,7 @@ function peerReturnsToLastNode(random: Random): GeneratedClusterAndSchedule {
     injections.push(
       faultAt(ALONE_BY_MS + forMs + random.between(1, 300), 'freeze alpha', FAULT_DURATION_UNTIL_RECOVERY_MS),
     );
-  return { drawn, schedule: buildSchedule(injections, { endsAt: ALONE_BY_MS + 4500 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: ALONE_BY_MS + 4500 }) };
 }
 
 export const SOLE_VOTER_STRATEGIES: Record<string, FaultInjectionStrategy> = {

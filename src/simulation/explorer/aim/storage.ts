@@ -130,14 +130,14 @@ function generateInjections(random: Random, { nodes, packages, scenario }: Gener
 }
 
 function draw(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateStorageCluster(random.stream('cluster'), {
+  const generated = generateStorageCluster(random.stream('cluster'), {
     cuts: pick(random, FENCES),
     onLeaseLoss: pick(random, ['halt', 'halt', 'kill', 'reboot']),
     timeout: pick(random, ['300ms', '1500ms', '1500ms', '12s']),
   });
   const injections: Injection[] = [];
   for (let n = pick(random, [1, 2, 2, 3]), at = FROM_MS; n > 0; n--, at += randomDuration(random, [50, 4000]))
-    injections.push(...generateInjections(random, drawn, at));
+    injections.push(...generateInjections(random, generated, at));
   const endsAt = Math.max(
     ...injections.map((injection) => injection.at + (('healAfterMs' in injection && injection.healAfterMs) || 500)),
   );
@@ -145,22 +145,26 @@ function draw(random: Random): GeneratedClusterAndSchedule {
     effect: chance(random, 0.2) ? { chance: 0.003, maxMs: 4000 } : NO_PROCESS_PAUSES,
     gate: NO_PROCESS_PAUSES,
   };
-  return { drawn, schedule: buildSchedule(injections, { endsAt, pauses }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt, pauses }) };
 }
 
 function lateMount(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateStorageCluster(random.stream('cluster'), { cuts: [], onLeaseLoss: 'reboot', timeout: '12s' });
+  const generated = generateStorageCluster(random.stream('cluster'), {
+    cuts: [],
+    onLeaseLoss: 'reboot',
+    timeout: '12s',
+  });
   const injections: Injection[] = [
     faultAt(FROM_MS, `program-slow beta db start ${randomDuration(random, [3000, 11_000])}ms`, 1000),
     { at: FROM_MS, do: 'command', node: 'awake', command: 'package move db --to beta' },
     faultAt(FROM_MS + 1000, `${pick(random, ['isolate', 'isolate', 'freeze'])} beta`, 11_000),
     ...(chance(random, 0.5) ? [faultAt(FROM_MS + randomDuration(random, [800, 5000]), 'kill beta', 10)] : []),
   ];
-  return { drawn, schedule: buildSchedule(injections, { endsAt: FROM_MS + 12_000 }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt: FROM_MS + 12_000 }) };
 }
 
 function heldMount(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateStorageCluster(random.stream('cluster'), {
+  const generated = generateStorageCluster(random.stream('cluster'), {
     cuts: pick(random, FENCES),
     onLeaseLoss: pick(random, ['halt', 'halt', 'kill', 'reboot']),
     timeout: pick(random, ['300ms', '1500ms']),
@@ -175,7 +179,7 @@ function heldMount(random: Random): GeneratedClusterAndSchedule {
       faultAt(at + randomDuration(random, [5, 1500]), `${cause} alpha`, cause === 'restart' ? undefined : 4000),
     );
   return {
-    drawn,
+    generated,
     schedule: buildSchedule(injections, { endsAt: FROM_MS + Math.max(heldMs, 6500) }),
   };
 }
@@ -188,7 +192,7 @@ function leftMounted(random: Random): GeneratedClusterAndSchedule {
     faultAt(FROM_MS + 10, 'stop alpha', 10_000),
   ];
   return {
-    drawn: generateStorageCluster(random.stream('cluster'), guard),
+    generated: generateStorageCluster(random.stream('cluster'), guard),
     schedule: buildSchedule(injections, { endsAt: FROM_MS + 11_000 }),
   };
 }
@@ -200,13 +204,13 @@ function leftMounted(random: Random): GeneratedClusterAndSchedule {
 const STRAY_MS: Ms = 26_000;
 
 function strayInstance(random: Random): GeneratedClusterAndSchedule {
-  const drawn = generateStorageCluster(random.stream('cluster'), {
+  const generated = generateStorageCluster(random.stream('cluster'), {
     cuts: pick(random, FENCES),
     onLeaseLoss: pick(random, ['halt', 'halt', 'kill', 'reboot']),
     timeout: pick(random, ['300ms', '1500ms']),
   });
-  const standby = pick(random, drawn.nodes.slice(1));
-  const injections = monitoredPrograms(drawn)
+  const standby = pick(random, generated.nodes.slice(1));
+  const injections = monitoredPrograms(generated)
     .filter((_, i, all) => chance(random, 0.5) || i === all.length - 1)
     .map((nth) => faultAt(FROM_MS + randomDuration(random, [1, 3000]), `program-stray ${standby} db ${nth}`, STRAY_MS));
   const at = FROM_MS + randomDuration(random, [4000, STRAY_MS]);
@@ -217,14 +221,14 @@ function strayInstance(random: Random): GeneratedClusterAndSchedule {
       moves,
       moves,
       leaves,
-      generateInjections(random, drawn, at),
-      generateInjections(random, drawn, at),
+      generateInjections(random, generated, at),
+      generateInjections(random, generated, at),
     ]),
   );
   const endsAt = Math.max(
     ...injections.map((injection) => injection.at + (('healAfterMs' in injection && injection.healAfterMs) || 500)),
   );
-  return { drawn, schedule: buildSchedule(injections, { endsAt }) };
+  return { generated, schedule: buildSchedule(injections, { endsAt }) };
 }
 
 /** Returns the positions (from 1, in start order) of the database's programs that have a monitor. */

@@ -230,7 +230,7 @@ describe('both nodes raise an alarm when their clock rates differ by more than l
 
 test('no false clock rate alarm is raised under any message delay or loss while both clocks stay within the drift limit', () => {
   const ppm = fc.oneof(fc.constantFrom(-1000, 1000), fc.integer({ min: -1000, max: 1000 }));
-  const drawn = fc.record({
+  const conditions = fc.record({
     drifts: fc.array(fc.tuple(ppm, ppm), { minLength: 1, maxLength: 4 }),
     delays: fc.array(fc.oneof(fc.double({ min: 0, max: 50, noNaN: true }), fc.constantFrom(0, 300, 3000)), {
       minLength: 1,
@@ -245,7 +245,7 @@ test('no false clock rate alarm is raised under any message delay or loss while 
     lost: fc.subarray([0, 1, 2, 3, 4], { maxLength: 3 }),
   });
   fc.assert(
-    fc.property(drawn, ({ drifts, delays, shift, lost }) => {
+    fc.property(conditions, ({ drifts, delays, shift, lost }) => {
       const pair = new Pair({
         delayMs: (at, sent) =>
           delays[sent % delays.length]! + (at >= shift.at && (shift.both || sent % 2 === 1) ? shift.byMs : 0),
