@@ -198,7 +198,7 @@ export class Node {
       ),
       checks: failures && packageChecksStatus(failures, pkg),
       priorities: failures && packagePrioritiesStatus(failures, pkg),
-      provider: (isHere ? state.jobs : state.membership.peers[node]?.standing?.jobs)?.[pkg.name]?.provider,
+      provider: (isHere ? state.jobs : state.membership.peers[node]?.header?.jobs)?.[pkg.name]?.provider,
       reachability: state.reachability.packages[pkg.name]?.finding,
       ports: undefined,
       hasAlarm: (what) => `${what} ${pkg.name}` in state.packages.alarms,

@@ -25,7 +25,7 @@ export function withNamedCluster(written: NamedClusterScenario, text: string, pa
   const model = written.topology
     ? withOwnTopology(derived, input, written.topology, path)
     : withDerivedTopology(derived, input.cluster);
-  const replicas = input.standing.failingChecks.map(failingCheckFault);
+  const replicas = input.deviations.failingChecks.map(failingCheckFault);
   return {
     ...written,
     topology: model.topology,

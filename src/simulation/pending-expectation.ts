@@ -1,14 +1,14 @@
 /**
  * Decides when the expectation of a step has passed or failed.
  *
- * All of its conditions must hold together at some moment. That proves nothing about a standing condition, which was true before the
+ * All of its conditions must hold together at some moment. That proves nothing about a condition that was already met before the
  * step, because a fault needs time to take effect. Those are judged again at the deadline, or at the next step if that comes first.
  */
 import type { Expectation } from '../../drivers/scenario/scenario.js';
 import type { Ms } from '../core/input.js';
 import { checkExpectation, type ExpectationContext, type ExpectationPeriod } from './expectations.js';
 
-/** On the kernel, a busy host can delay a reply at the very moment at which a standing condition is judged. */
+/** On the kernel, a busy host can delay a reply at the very moment at which a condition is judged again. */
 const CONFIRMATION_GRACE_MS = { simulator: 0, kernel: 250 };
 
 /** Such an expectation is judged at its deadline in any case. */
@@ -34,18 +34,18 @@ function splitIntoConditions({ within, throughout, peace, voters = {}, ...others
 }
 
 /** Returns the conditions that hold now. Call it before the step acts. */
-export async function findStandingConditions(
+export async function findConditionsAlreadyMet(
   context: ExpectationContext,
   expected: Expectation,
 ): Promise<Expectation[]> {
   if (coversWholePeriod(expected)) return [];
   const now = context.lab.now();
-  const standing: Expectation[] = [];
+  const alreadyMet: Expectation[] = [];
   for (const condition of splitIntoConditions(expected)) {
     const wrong = await checkExpectation(context, condition, { from: now, until: now }, true);
-    if (wrong.length === 0) standing.push(condition);
+    if (wrong.length === 0) alreadyMet.push(condition);
   }
-  return standing;
+  return alreadyMet;
 }
 
 export interface PendingExpectation extends ExpectationPeriod {
@@ -53,7 +53,7 @@ export interface PendingExpectation extends ExpectationPeriod {
   stepAt: Ms;
   label: string;
   expected: Expectation;
-  standing: Expectation[];
+  alreadyMet: Expectation[];
   hasHeld?: true;
   hasNextStepBegun?: true;
 }
@@ -78,15 +78,16 @@ export async function judgeExpectation(
   // Steps with the same time are one event, such as a double fault.
   if (nextAt > stepAt) pending.hasNextStepBegun = true;
   const isOver = lab.now() >= until;
-  const isStandingDue = isOver || pending.hasNextStepBegun === true;
+  const isRecheckDue = isOver || pending.hasNextStepBegun === true;
   if (!pending.hasHeld) {
     const wrong = await checkExpectation(context, expected, pending, isOver);
     if (wrong.length > 0) return isOver ? wrong : 'undecided';
     pending.hasHeld = true;
-    return isStandingDue || pending.standing.length === 0 ? [] : 'undecided';
+    return isRecheckDue || pending.alreadyMet.length === 0 ? [] : 'undecided';
   }
-  if (!isStandingDue) return 'undecided';
+  if (!isRecheckDue) return 'undecided';
   const wrong: string[] = [];
-  for (const condition of pending.standing) wrong.push(...(await checkExpectation(context, condition, pending, true)));
+  for (const condition of pending.alreadyMet)
+    wrong.push(...(await checkExpectation(context, condition, pending, true)));
   return wrong.length === 0 || lab.now() >= until + CONFIRMATION_GRACE_MS[lab.name] ? wrong : 'undecided';
 }

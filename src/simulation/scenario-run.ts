@@ -17,7 +17,7 @@ import {
   withoutStartupDowntime,
   type ExpectationContext,
 } from './expectations.js';
-import { findStandingConditions, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
+import { findConditionsAlreadyMet, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
 import { describeSplitBrain } from './invariant/single-owner.js';
 import { SimulatedClusterView } from './invariant/scene.js';
 import {
@@ -317,7 +317,7 @@ class ScenarioRun {
   }
 
   async #runStep(step: ScenarioStep): Promise<void> {
-    const standing = step.expect ? await findStandingConditions(this.#context, step.expect) : [];
+    const alreadyMet = step.expect ? await findConditionsAlreadyMet(this.#context, step.expect) : [];
     const at = this.#lab.now();
     const stepAction = describeStepAction(step);
     if (stepAction) this.#acts.push({ at, ...stepAction, felt: [] });
@@ -344,7 +344,7 @@ class ScenarioRun {
         until: this.#lab.now() + expected.within,
         stepAt: step.at,
         expected,
-        standing,
+        alreadyMet,
         label,
       });
     }

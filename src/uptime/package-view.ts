@@ -36,7 +36,7 @@ export function packageStateOnNode(
 ): Pick<LocalPackageState, 'state' | 'epoch'> | undefined {
   if (where === node.options.node) return node.state.jobs[name];
   const peer = node.state.membership.peers[where];
-  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[name] : undefined;
+  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.header?.jobs[name] : undefined;
 }
 
 function packageAlarm({ state }: Node, what: AlarmName, name: string): Alarm | undefined {

@@ -35,7 +35,7 @@ test('all packages start, and their results are evaluated in a few batches', asy
 
 test('the other nodes know the placement of every package that alpha reports', () => {
   const { peers, record } = lab.network.daemons.get('gamma')!.node!.state.membership;
-  const reported = Object.values(peers['alpha']!.standing!.jobs).map(({ epoch }) => epoch);
+  const reported = Object.values(peers['alpha']!.header!.jobs).map(({ epoch }) => epoch);
   expect(reported).toEqual(Object.values(record.document!.placements).map(({ epoch }) => epoch));
 });
 

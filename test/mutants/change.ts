@@ -196,8 +196,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/peers/heartbeat-header.ts',
-        find: 'encodeHeartbeatHeader(standing, packageNames(env)),',
-        replace: 'encodeHeartbeatHeader(standing, Object.keys(env.jobs)),',
+        find: 'encodeHeartbeatHeader(header, packageNames(env)),',
+        replace: 'encodeHeartbeatHeader(header, Object.keys(env.jobs)),',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11', 'S15', 'S24', 'L1', 'L3', 'L5'],
@@ -304,9 +304,9 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/restart.ts',
-        find: 'if (!peer?.standing || peer.incarnation === run) return false;',
+        find: 'if (!peer?.header || peer.incarnation === run) return false;',
         replace:
-          "if (peer === undefined || peer.incarnation === run) return false;\n  if (peer.health === 'alive' || !peer.standing) return true;",
+          "if (peer === undefined || peer.incarnation === run) return false;\n  if (peer.health === 'alive' || !peer.header) return true;",
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],

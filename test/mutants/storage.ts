@@ -168,7 +168,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/fencing/fencing.ts',
-        find: 'standing.jobs[name]?.held === false || placed.includes(name)',
+        find: 'header.jobs[name]?.held === false || placed.includes(name)',
         replace: 'true',
       },
     ],

@@ -174,7 +174,7 @@ export interface ReceivedAppend extends AnsweredMessageId {
 export interface MembershipPeer {
   health: PeerHealth | 'unheard';
   /** The peer's latest heartbeat header. It is null if none has arrived since this daemon or the peer's daemon started. */
-  standing: HeartbeatHeader | null;
+  header: HeartbeatHeader | null;
   /** The health flags and capabilities that the peer sent with its heartbeat header. */
   healthFlags: NodeHealthFlags;
   abilities: NodeCapabilities;
@@ -188,7 +188,7 @@ export interface MembershipPeer {
   otherFileAt: Ms;
   /** The time at which the peer last came back online or started a new daemon. */
   aliveAt: Ms;
-  /** The sequence number of the heartbeat that carried `standing`. */
+  /** The sequence number of the heartbeat that carried `header`. */
   headerSequence?: number;
   /** The time since which the peer's heartbeats have arrived without a gap of half of `nodeTimeout`. */
   steadyAt: Ms;

@@ -108,8 +108,8 @@ function waitingToForm(context: MembershipContextWithoutActions): QuorumWait {
   const { env, state } = context;
   const { arbiter } = state;
   const absent = otherNodeNames(env).filter((name) => {
-    const { health, standing } = state.peers[name] ?? {};
-    return health !== 'alive' || !standing;
+    const { health, header } = state.peers[name] ?? {};
+    return health !== 'alive' || !header;
   });
   if (absent.length > 0) return { code: 'founders', voters: absent };
   if (nodesBlockingFormation(context).length > 0) return { code: 'coordinator', voters: [] };
@@ -318,6 +318,6 @@ function isLeftOut({ env, state, now }: MembershipContextWithoutActions): boolea
   if (now - (state.peerAnsweredCoordinatorAt ?? NEVER) < 3 * env.cluster.timing.nodeTimeoutMs) return true;
   const version = clusterStateVersionInRecord(state.record);
   return Object.values(state.peers).some(
-    ({ health, standing }) => health === 'alive' && standing !== null && compareVersions(standing.version, version) > 0,
+    ({ health, header }) => health === 'alive' && header !== null && compareVersions(header.version, version) > 0,
   );
 }

@@ -26,7 +26,7 @@ function jobOnConnectedNode(
   if (nets.some((net) => isNetUp(env, health, node, net) === false)) return undefined;
   if (node === env.self.name) return env.jobs[pkg.name];
   const peer = membership.peers[node];
-  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[pkg.name] : undefined;
+  return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.header?.jobs[pkg.name] : undefined;
 }
 
 /** Returns null if baton already knows that clients are not served, so that a probe would add nothing. */

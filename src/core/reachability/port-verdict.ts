@@ -64,14 +64,14 @@ export function judgePort(context: ReachabilityContext, probed: ProbedPackage, p
 function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortState, isPingFailing: boolean): Judgment {
   const { env, state, now } = context;
   const { counts, expected } = port;
-  const standing = standingFailure(context, probed, port, isPingFailing);
-  if (!state.isCounting) return standing ?? { verdict: 'unknown', fault: null };
+  const persisting = persistingFailure(context, probed, port, isPingFailing);
+  if (!state.isCounting) return persisting ?? { verdict: 'unknown', fault: null };
   if (!port.isProven && !isDecisive(probed, port)) return judgeUnproven(probed, port);
   if (isLasting(counts.starved)) {
     const judgment = judgeStarved(context, probed, port, isPingFailing);
-    return judgment.verdict === 'failing' ? judgment : (standing ?? judgment);
+    return judgment.verdict === 'failing' ? judgment : (persisting ?? judgment);
   }
-  if (standing !== null) return standing;
+  if (persisting !== null) return persisting;
   const hasHadNoClient = counts.servedAt === NEVER && counts.window.length === 0;
   if (isPingFailing && hasHadNoClient && expected?.isBusy && expected.hadPings && expected.node !== env.self.name) {
     // Clients on established connections show only in the first reading after the relay's progress has faded.
@@ -94,7 +94,7 @@ function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortSt
 }
 
 /** Clients that give up do not end a failure. It ends when a client is answered, or when its cause is seen to end. */
-function standingFailure(
+function persistingFailure(
   context: ReachabilityContext,
   probed: ProbedPackage,
   port: PortState,

@@ -20,7 +20,7 @@ export function pingSilentNodes({ env, state, health, membership, now, out }: Re
     const answeredAt = known?.answeredAt ?? null;
     const until = Math.max(since, answeredAt ?? since) + SILENCE_MAX_MS;
     if (now >= until || (known && now - known.askedAt < INTERVAL_MS)) continue;
-    const jobs = membership.peers[node]?.standing?.jobs;
+    const jobs = membership.peers[node]?.header?.jobs;
     const served = probedPackages(env.cluster).find(
       ({ pkg: { name, reachability, resources } }) =>
         resources.some(isProbedIp) &&

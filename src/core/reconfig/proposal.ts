@@ -37,7 +37,7 @@ export function handleProposeMessage(
   if (document.restarts !== undefined && Object.keys(document.restarts).every((node) => isNodeReachable(context, node)))
     return null;
   // A node that is stopping would not switch, and so could not hand its packages over.
-  if (Object.values(membershipState.peers).some(({ health, standing }) => health === 'alive' && standing?.leaving))
+  if (Object.values(membershipState.peers).some(({ health, header }) => health === 'alive' && header?.leaving))
     return null;
   const number = revisionNumber(state.known?.revision);
   if (message.base !== number)

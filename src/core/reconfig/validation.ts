@@ -99,7 +99,7 @@ function localValidationResult(
     );
   const outdated = (change?.hasLinkLocal ? change.nodes : []).flatMap((node) => {
     const peer = membership.peers[node];
-    if (!peer?.standing || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
+    if (!peer?.header || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
     return `a link-local virtual IP needs baton 0.6.0 on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
   });
   // The warnings about a draft are the reasons why this node can only restart with it.

@@ -80,8 +80,7 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
   const { env, state, now, membership, membershipEvaluated } = context;
   const { firstClaims } = state.floating;
   if (firstClaims?.isAllServed === false)
-    for (const { node } of env.heard)
-      notePackagesServedByPeer(firstClaims, membership.peers[node]?.standing?.jobs ?? {});
+    for (const { node } of env.heard) notePackagesServedByPeer(firstClaims, membership.peers[node]?.header?.jobs ?? {});
   const isIdle = mayBeIgnored(env, state, input) && hasNothingDue(context, input);
   // A proposal of the placement stage changes the cluster state too, and makes the membership stage due.
   const isMembershipIdle = !membershipEvaluated && now < membership.dueAt;
@@ -317,7 +316,7 @@ function buildPeerAccess({ env, now, health, membership, out }: TakeoverStageCon
     heardAt: (node) => health.peers[node]?.heardAt ?? NEVER,
     reportsHalted: (node, name) => {
       const peer = membership.peers[node];
-      const job = peer?.standing?.jobs[name];
+      const job = peer?.header?.jobs[name];
       return peer?.health === 'alive' && job?.state === 'halted' && !job.held;
     },
   };

@@ -89,7 +89,7 @@ export function encodeHeartbeatHeader(header: HeartbeatHeader, packages: readonl
     at = putNumber(bytes, at, epoch.term, 6);
     at = putNumber(bytes, at, epoch.revision, 6);
   }
-  return { kind: PART_KIND.standing, bytes: bytes.slice(0, at) };
+  return { kind: PART_KIND.header, bytes: bytes.slice(0, at) };
 }
 
 /** Decodes the heartbeat header. Returns null if it is malformed. */
@@ -97,7 +97,7 @@ export function decodeHeartbeatHeader(
   { kind, bytes }: HeartbeatPart,
   packages: readonly string[],
 ): HeartbeatHeader | null {
-  if (kind !== PART_KIND.standing || bytes.length < FIXED_LENGTH + 2) return null;
+  if (kind !== PART_KIND.header || bytes.length < FIXED_LENGTH + 2) return null;
   const role = ROLES[numberAt(bytes, 22, 1)];
   const leaving = numberAt(bytes, 35, 1);
   const count = numberAt(bytes, 36, 2);

@@ -16,7 +16,7 @@ export interface HeartbeatPart {
  */
 export const PART_KIND = {
   /** The membership stage's heartbeat header, which is sent with every heartbeat, followed by its Raft-style messages. */
-  standing: 16,
+  header: 16,
   append: 17,
   answer: 18,
   grant: 19,

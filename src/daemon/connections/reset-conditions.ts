@@ -86,6 +86,6 @@ export function peerThatRuns(state: NodeState, name: string): string | undefined
   const placement = placementOf(state, name);
   const node = placement?.node ?? null;
   const peer = node === null || hasMoveInProgress(placement) ? undefined : state.membership.peers[node];
-  const job = peer?.health === 'alive' ? peer.standing?.jobs[name] : undefined;
+  const job = peer?.health === 'alive' ? peer.header?.jobs[name] : undefined;
   return job?.state === 'running' && job.provider !== 'waiting' ? node! : undefined;
 }

@@ -34,14 +34,14 @@ export function renderReplayReport(report: ReplayReport): string {
   const overlaps = findOwnerOverlaps(holds, clock.uncertaintyMs);
   const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   const twoHolders = setting.packages.length === 0 ? null : { totalMs, overlaps };
-  const standing = linesOf(report.standing);
+  const initialLines = linesOf(report.standing);
   const drawn = buildLanes(
-    { setting, timeline: [...standing, ...timeline], holds, outages: [], twoHolders, endedAt },
+    { setting, timeline: [...initialLines, ...timeline], holds, outages: [], twoHolders, endedAt },
     away,
     report.simulatedToMs,
   );
   // Leave out the initial state of a recording, which is not a change.
-  const initialEntries = new Set(standing.map(({ entry }) => entry));
+  const initialEntries = new Set(initialLines.map(({ entry }) => entry));
   const lanes = { ...drawn, journal: drawn.journal.filter((entry) => !initialEntries.has(entry)) };
   const changes = changesOf(lanes, commands);
   const drawing = renderTopology({
@@ -135,10 +135,10 @@ function marksOf(
   { journal }: ChartLanes,
   away: readonly DaemonDowntimePeriod[],
   changes: readonly Change[],
-  { standing, endedAt: endMs }: ReplayReport,
+  { standing: initialState, endedAt: endMs }: ReplayReport,
 ): Map<string, DiagramElementMark> {
   const marks = new Map<string, DiagramElementMark>();
-  for (const { node, entry } of standing)
+  for (const { node, entry } of initialState)
     if (entry.nic !== undefined && entry.to?.startsWith('down') === true)
       marks.set(diagramElementKey({ kind: 'nic', node, nic: entry.nic }), {
         state: 'broken',

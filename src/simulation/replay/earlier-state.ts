@@ -31,6 +31,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   convertHolds(state, options);
   convertFlatNets(state);
   convertFlatTargets(state);
+  renameFieldsOf080(state);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };
@@ -113,6 +114,11 @@ function fillMissing(stored: object, fresh: object, levels = 0): void {
 
 function isRecord(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
+}
+
+/** Renames the fields that versions up to 0.8.0 recorded under other names. */
+function renameFieldsOf080({ membership }: NodeState): void {
+  for (const peer of Object.values(membership.peers)) move(peer, 'standing', 'header');
 }
 
 /** Renames the fields that versions up to 0.2.0 recorded under other names. */

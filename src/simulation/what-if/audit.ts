@@ -81,14 +81,14 @@ export async function runAudit(situation: WhatIfClusterInput, options: AuditOpti
 }
 
 function findUntestedPackages(
-  { from, cluster, standing }: WhatIfClusterInput,
+  { from, cluster, deviations }: WhatIfClusterInput,
   singles: readonly AuditCaseResult[],
 ): string[] {
   const served = singles.flatMap(({ effects }) =>
     effects.filter(({ before }) => before !== null).map(({ subject }) => subject),
   );
   const wanted = cluster.packages.filter(({ name, enabled }) =>
-    from === 'live' ? name in standing.holders && !standing.stopped.includes(name) : enabled,
+    from === 'live' ? name in deviations.holders && !deviations.stopped.includes(name) : enabled,
   );
   return wanted.map(({ name }) => name).filter((name) => !served.includes(name));
 }

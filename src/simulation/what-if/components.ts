@@ -30,8 +30,8 @@ export interface FailableComponent {
 
 /** Returns the components that can fail, leaving out any that are already down. */
 export function listComponents(situation: WhatIfClusterInput): FailableComponent[] {
-  const { cluster, wiring, standing } = situation;
-  const silent = [...standing.lost, ...standing.left];
+  const { cluster, wiring, deviations } = situation;
+  const silent = [...deviations.lost, ...deviations.left];
   const living = cluster.nodes.filter(({ name }) => !silent.includes(name));
   const ofNodes = living.flatMap(({ name: node }): FailableComponent[] => [
     { kind: 'node', name: node, ways: [[`power-off ${node}`]] },
@@ -39,11 +39,11 @@ export function listComponents(situation: WhatIfClusterInput): FailableComponent
   ]);
   const nics = living.map(({ name: node }) => ({
     node,
-    well: nicsOf(cluster, node).filter((nic) => !(nic in standing.nics)),
+    well: nicsOf(cluster, node).filter((nic) => !(nic in deviations.nics)),
   }));
   const trunks = Object.keys(wiring.trunks);
   const targets = pingTargetAddresses(cluster);
-  const hasArbiter = arbiterKind(cluster) !== null && !standing.arbiterDead;
+  const hasArbiter = arbiterKind(cluster) !== null && !deviations.arbiterDead;
   const parts: FailableComponent[] = [
     ...failableSwitches(wiring).map((name): FailableComponent => ({
       kind: 'switch',
@@ -69,7 +69,7 @@ export function listComponents(situation: WhatIfClusterInput): FailableComponent
     parts.push({ kind: 'arbiter', name: arbiterKind(cluster)!, ways: [['arbiter-off'], ['arbiter-freeze']] });
   if (cluster.nodes.some(({ serial }) => serial))
     parts.push({ kind: 'serial line', name: 'serial line', ways: [['serial-cut']] });
-  if (packagesUsingProvider(cluster).length > 0 && !standing.providerFailing)
+  if (packagesUsingProvider(cluster).length > 0 && !deviations.providerFailing)
     parts.push({ kind: 'provider', name: 'API', ways: [['provider-fail'], ['provider-throttle 60s']] });
   return parts;
 }

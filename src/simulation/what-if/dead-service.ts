@@ -9,11 +9,11 @@ import type { WhatIfClusterInput } from './situation.js';
 
 /** Maps each node on which the package's service has failed to the time of the failure, or to -Infinity if it precedes the run. */
 export function serviceFailureTimes(
-  { standing }: WhatIfClusterInput,
+  { deviations }: WhatIfClusterInput,
   { timeline }: ScenarioReport,
   pkg: Package,
 ): Map<string, Ms> {
-  const earlier = standing.failingChecks
+  const earlier = deviations.failingChecks
     .filter(({ package: name, kind, isUnverified }) => name === pkg.name && kind !== 'leader' && !isUnverified)
     .map(({ node, nth }) => ({ node, nth, at: -Infinity }));
   const injected = timeline.flatMap(({ at, what, text }) => {

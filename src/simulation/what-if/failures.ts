@@ -14,15 +14,15 @@ import type { WhatIfClusterInput } from './situation.js';
  */
 export async function reproducePackageBansInLab(
   lab: ScenarioTestEnvironment,
-  { cluster, standing }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfClusterInput,
 ): Promise<void> {
-  for (const name of new Set(standing.bans.map((ban) => ban.package))) {
+  for (const name of new Set(deviations.bans.map((ban) => ban.package))) {
     const run = (verb: string, ...flags: string[]) =>
       lab.runCommand(cluster.nodes[0]!.name, ['package', verb, name, ...flags]);
     // Disable the package first, because an automatic retry on a node would clear the mark (ban) that the failed start
     // leaves there.
     await run('disable');
-    for (const { node } of standing.bans.filter((ban) => ban.package === name)) {
+    for (const { node } of deviations.bans.filter((ban) => ban.package === name)) {
       const fault = parseFault(`program-fail ${node} ${name} start killed`);
       await lab.injectFault(fault);
       await run('halt');
@@ -32,7 +32,7 @@ export async function reproducePackageBansInLab(
       await lab.clearFault(fault);
     }
     await run('halt');
-    if (name in standing.holders) await run('start', '--to', standing.holders[name]!);
+    if (name in deviations.holders) await run('start', '--to', deviations.holders[name]!);
     await run('enable');
   }
 }
@@ -41,8 +41,11 @@ export async function reproducePackageBansInLab(
  * Writes the failover counts into the cluster state of each simulated node, because no command sets them, and real failovers would
  * move other packages too. Returns what could not be restored.
  */
-export function reproduceFailoverCountsInLab(lab: ScenarioTestEnvironment, { standing }: WhatIfClusterInput): string[] {
-  const counts = Object.entries(standing.failovers);
+export function reproduceFailoverCountsInLab(
+  lab: ScenarioTestEnvironment,
+  { deviations }: WhatIfClusterInput,
+): string[] {
+  const counts = Object.entries(deviations.failovers);
   if (!(lab instanceof SimulatorLab))
     return counts.map(([name]) => `the number of recent failovers of package ${name} could not be reproduced`);
   for (const [name, count] of counts) {

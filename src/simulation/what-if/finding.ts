@@ -105,9 +105,9 @@ function suggestFix(
   part: AuditCaseResult['parts'][number],
   trials: readonly AuditCaseResult[],
 ): string {
-  const { cluster, wiring, standing } = situation;
+  const { cluster, wiring, deviations } = situation;
   if (
-    standing.providerFailing &&
+    deviations.providerFailing &&
     packagesUsingProvider(cluster).some(({ name }) => trials.flatMap(servicesLostIn).includes(name))
   )
     return PROVIDER_FIX;
@@ -179,13 +179,13 @@ function routedNetFix(situation: WhatIfClusterInput, part: AuditCaseResult['part
 }
 
 /** Returns the fix if the present state of the cluster keeps a package down, rather than its configuration. */
-function currentStateFix({ cluster, standing }: WhatIfClusterInput, lost: ReadonlySet<string>): string | null {
+function currentStateFix({ cluster, deviations }: WhatIfClusterInput, lost: ReadonlySet<string>): string | null {
   const stopped = cluster.packages.find(
-    ({ name, stopAfterMoves = Infinity }) => lost.has(name) && (standing.failovers[name] ?? 0) >= stopAfterMoves,
+    ({ name, stopAfterMoves = Infinity }) => lost.has(name) && (deviations.failovers[name] ?? 0) >= stopAfterMoves,
   );
   if (stopped)
     return `Package ${stopped.name} has reached its limit of failovers (stopAfterMoves). Run: baton package reset-failed ${stopped.name}`;
-  const failing = standing.failingChecks.find((it) => it.kind === 'required' && lost.has(it.package));
+  const failing = deviations.failingChecks.find((it) => it.kind === 'required' && lost.has(it.package));
   return failing
     ? `Repair ${failing.node}, where a required health check of package ${failing.package} is failing.`
     : null;
@@ -267,7 +267,7 @@ function needsArbiter({ nodes, quorum }: Cluster): boolean {
  * healthy nodes.
  */
 function heartbeatFindings(
-  { cluster, standing }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfClusterInput,
   singles: readonly AuditCaseResult[],
 ): AuditFinding[] {
   const hasLine = cluster.nodes.every(({ serial }) => serial);
@@ -299,7 +299,7 @@ function heartbeatFindings(
     nets
       .filter(({ net }) => privates.includes(net))
       .flatMap(({ primary, standby }) => [primary, ...standby].map((nic) => `${name}.${nic}`))
-      .filter((nic) => nic in standing.nics),
+      .filter((nic) => nic in deviations.nics),
   );
   const isBroken = (net: string): boolean =>
     cluster.nodes.some(({ name, nets }) =>

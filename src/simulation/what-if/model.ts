@@ -50,7 +50,7 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
   for (const { name, nodes } of cluster.packages.filter(hasLeaderCheck))
     if (situation.from === 'file')
       assumed.push(`${nodes[0]!} is assumed to be the node that passes the leader health check of package ${name}`);
-  for (const name of Object.keys(situation.standing.failovers))
+  for (const name of Object.keys(situation.deviations.failovers))
     assumed.push(
       `the failover delay (back-off) of package ${name} is assumed to have expired; because the package failed over recently, a real failover may start up to a minute later`,
     );
@@ -114,9 +114,9 @@ function withoutKey({ key: _, ...file }: Record<string, unknown>): Record<string
 }
 
 /** Returns the nodes with the current coordinator first, because the node that starts first is usually elected. */
-function nodeStartOrder({ cluster, standing }: WhatIfClusterInput): string[] {
+function nodeStartOrder({ cluster, deviations }: WhatIfClusterInput): string[] {
   const names = cluster.nodes.map(({ name }) => name);
-  const first = names.filter((name) => name === standing.coordinator);
+  const first = names.filter((name) => name === deviations.coordinator);
   return [...first, ...names.filter((name) => !first.includes(name))];
 }
 

@@ -27,12 +27,12 @@ export async function reproduceClusterState(
   lab: ScenarioTestEnvironment,
   situation: WhatIfClusterInput,
 ): Promise<string[]> {
-  const { cluster, standing } = situation;
+  const { cluster, deviations } = situation;
   const nodes = cluster.nodes.map(({ name }) => name);
   const awaited = cluster.packages.filter(({ enabled }) => enabled).map(({ name }) => name);
   const quiet = await settle(lab, nodes, cluster.timing.nodeTimeoutMs, awaited);
   const wrong = quiet ? [] : ['the simulated cluster did not reach a steady state after it started'];
-  if (isFullyHealthy(standing) && faultsToReproduce(situation).length === 0) return wrong;
+  if (isFullyHealthy(deviations) && faultsToReproduce(situation).length === 0) return wrong;
   await reproducePackageBansInLab(lab, situation);
   wrong.push(...(await replayOperatorCommands(lab, situation)));
   await settle(lab, nodes, cluster.timing.nodeTimeoutMs);
@@ -56,8 +56,8 @@ export async function reproduceClusterState(
  * Returns whether the cluster is fully healthy, so that no fault or command needs to be reproduced in the simulation.
  * Which node is coordinator is ignored, because the start order reproduces that.
  */
-function isFullyHealthy(standing: DeviationsFromHealthyCluster): boolean {
-  return Object.entries(standing).every(
+function isFullyHealthy(deviations: DeviationsFromHealthyCluster): boolean {
+  return Object.entries(deviations).every(
     ([key, value]: [string, DeviationsFromHealthyCluster[keyof DeviationsFromHealthyCluster]]) => {
       if (key === 'coordinator' || value === null || value === false) return true;
       return typeof value === 'object' && Object.keys(value).length === 0;
@@ -68,7 +68,7 @@ function isFullyHealthy(standing: DeviationsFromHealthyCluster): boolean {
 /** Runs the operator commands in the least disruptive order, while the cluster is still healthy. */
 async function replayOperatorCommands(
   lab: ScenarioTestEnvironment,
-  { cluster, standing }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfClusterInput,
 ): Promise<string[]> {
   const [firstNode] = cluster.nodes.map(({ name }) => name);
   const wrong: string[] = [];
@@ -77,23 +77,23 @@ async function replayOperatorCommands(
     if (code !== 0) wrong.push(`${node}: ${command.join(' ')}: ${stderr.trim()}`);
   };
   const status = await lab.status(firstNode!);
-  for (const [name, node] of Object.entries(standing.holders))
+  for (const [name, node] of Object.entries(deviations.holders))
     if (status?.packages.find((pkg) => pkg.name === name)?.node !== node)
       await runCommand(firstNode!, 'package', 'move', name, '--to', node);
-  for (const name of standing.stopped) await runCommand(firstNode!, 'package', 'halt', name);
-  for (const name of standing.disabled) await runCommand(firstNode!, 'package', 'disable', name);
-  for (const { node, net, nic } of standing.carried)
+  for (const name of deviations.stopped) await runCommand(firstNode!, 'package', 'halt', name);
+  for (const name of deviations.disabled) await runCommand(firstNode!, 'package', 'disable', name);
+  for (const { node, net, nic } of deviations.carried)
     if (
       !isDown(
-        standing,
+        deviations,
         node,
         cluster.nodes.find((one) => one.name === node)?.nets.find((one) => one.net === net)?.primary,
       )
     )
       await runCommand(node, 'link', 'switch', '--net', net, '--to', nic);
-  for (const { node, nic } of standing.locked) await runCommand(node, 'link', 'lock', nic);
-  for (const node of standing.halted) await runCommand(firstNode!, 'node', 'halt', node, '--force');
-  for (const command of standing.stilled ?? []) await runCommand(firstNode!, ...command);
+  for (const { node, nic } of deviations.locked) await runCommand(node, 'link', 'lock', nic);
+  for (const node of deviations.halted) await runCommand(firstNode!, 'node', 'halt', node, '--force');
+  for (const command of deviations.stilled ?? []) await runCommand(firstNode!, ...command);
   return wrong;
 }
 
@@ -105,18 +105,18 @@ function isDown({ nics }: DeviationsFromHealthyCluster, node: string, nic: strin
  * Returns the faults to inject in order, with simultaneous faults in one group. The arbiter fails last, because a node
  * that still serves must have had its vote.
  */
-export function faultsToReproduce({ standing, bondPorts = [] }: WhatIfClusterInput): string[][] {
-  const silent = [...standing.lost, ...standing.left];
-  const nics = Object.entries(standing.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
+export function faultsToReproduce({ deviations, bondPorts = [] }: WhatIfClusterInput): string[][] {
+  const silent = [...deviations.lost, ...deviations.left];
+  const nics = Object.entries(deviations.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
   const nicFaults = nics.flatMap(([nic, reason]) => toPortFaults(bondPorts, faultForNicReason(nic, reason)));
   return [
-    standing.failingChecks.map(failingCheckFault),
+    deviations.failingChecks.map(failingCheckFault),
     [...new Set([...presentPortFaults(bondPorts), ...nicFaults])],
-    ...standing.left.map((node) => [`stop ${node}`]),
-    ...standing.lost.map((node) => [`power-off ${node}`]),
-    standing.arbiterDead ? ['arbiter-off'] : [],
-    standing.providerFailing ? ['provider-fail'] : [],
-    Object.entries(standing.failedTests ?? {}).flatMap(([node, tests]) =>
+    ...deviations.left.map((node) => [`stop ${node}`]),
+    ...deviations.lost.map((node) => [`power-off ${node}`]),
+    deviations.arbiterDead ? ['arbiter-off'] : [],
+    deviations.providerFailing ? ['provider-fail'] : [],
+    Object.entries(deviations.failedTests ?? {}).flatMap(([node, tests]) =>
       tests.includes('disk') ? `disk-read-only ${node}` : [],
     ),
   ].filter((faultGroup) => faultGroup.length > 0);
@@ -197,29 +197,29 @@ function statusFingerprint({ nics, nets, peers, membership, packages, gate }: No
 
 async function differences(
   lab: ScenarioTestEnvironment,
-  { standing }: WhatIfClusterInput,
+  { deviations }: WhatIfClusterInput,
   living: readonly string[],
 ): Promise<string[]> {
   const status = living[0] === undefined ? null : await lab.status(living[0]);
-  const wrong = Object.entries(standing.holders).flatMap(([name, node]) => {
+  const wrong = Object.entries(deviations.holders).flatMap(([name, node]) => {
     const found = status?.packages.find((pkg) => pkg.name === name)?.node ?? null;
     return found === node ? [] : [`package ${name} runs on ${node}, but on ${found ?? 'no node'} in the simulator`];
   });
-  for (const name of standing.stopped)
+  for (const name of deviations.stopped)
     if (status?.packages.find((pkg) => pkg.name === name)?.state !== 'halted')
       wrong.push(`package ${name} is stopped, but it runs in the simulator`);
-  for (const { node, package: name } of standing.bans)
+  for (const { node, package: name } of deviations.bans)
     if (!status?.packages.find((pkg) => pkg.name === name)?.barred?.includes(node))
       wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
-  for (const [node, tests] of Object.entries(standing.failedTests ?? {}))
+  for (const [node, tests] of Object.entries(deviations.failedTests ?? {}))
     for (const test of tests.filter((it) => it.endsWith('-route')))
       wrong.push(
         `${describeReason({ code: 'test-failed', node, test })}, so it could not serve remote clients, but it can in the simulator`,
       );
   const found = status?.membership?.coordinator ?? null;
-  if (standing.coordinator !== null && found !== standing.coordinator)
+  if (deviations.coordinator !== null && found !== deviations.coordinator)
     wrong.push(
-      `the coordinator is ${standing.coordinator}, but in the simulator ${found === null ? 'there is none' : `it is ${found}`}`,
+      `the coordinator is ${deviations.coordinator}, but in the simulator ${found === null ? 'there is none' : `it is ${found}`}`,
     );
   return wrong;
 }

@@ -156,7 +156,7 @@ export async function simulateFaults(
   options: SimulationOptions = {},
 ): Promise<SimulationResult> {
   const unelected = await simulateOnce(situation, timedFaults, options, []);
-  const { failingChecks, stopped } = situation.standing;
+  const { failingChecks, stopped } = situation.deviations;
   const isDown = ({ report }: SimulationResult, name: string): boolean => report.holders[name] === null;
   const replicas = failingChecks.filter(
     ({ kind, package: name }) => kind === 'leader' && !stopped.includes(name) && isDown(unelected, name),

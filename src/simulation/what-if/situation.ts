@@ -80,7 +80,7 @@ export interface WhatIfClusterInput {
   sharedSwitches?: SharedSwitch[];
   /** The ports of the nodes' bonds. Only a daemon's status has them. */
   bondPorts?: ModeledPort[];
-  standing: DeviationsFromHealthyCluster;
+  deviations: DeviationsFromHealthyCluster;
 }
 
 const HEALTHY_CONDITION: DeviationsFromHealthyCluster = {
@@ -113,7 +113,7 @@ export function whatIfInputFromConfig(text: string, path: string): WhatIfCluster
     file: parseConfigYaml(text).value as Record<string, unknown>,
     cluster,
     wiring: inferWiring(cluster),
-    standing: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },
+    deviations: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },
   };
 }
 
@@ -143,7 +143,7 @@ export function whatIfInputFromStatus(text: string, path: string, status: NodeSt
     ...(noRelays.length > 0 && { noRelays: [...new Set(noRelays)] }),
     sharedSwitches: findSharedSwitches(configured.cluster, status),
     bondPorts: modelBondPorts(status),
-    standing: conditionFromStatus(configured.cluster, status),
+    deviations: conditionFromStatus(configured.cluster, status),
   };
 }
 

@@ -14,7 +14,7 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
   const { cluster } = situation;
   return [
     ...downNow(situation),
-    ...Object.entries(situation.standing.failedTests ?? {}).flatMap(([node, tests]) =>
+    ...Object.entries(situation.deviations.failedTests ?? {}).flatMap(([node, tests]) =>
       tests.map((test) => `A readiness test is failing: ${describeReason({ code: 'test-failed', node, test })}.`),
     ),
     ...packagesBlindToBgpSessions(cluster).map(
@@ -38,11 +38,11 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
  * Returns warnings about health checks. The simulated clients only ping addresses, so no simulation can assess the
  * services behind them.
  */
-function healthCheckWarnings({ cluster, standing }: WhatIfClusterInput): string[] {
+function healthCheckWarnings({ cluster, deviations }: WhatIfClusterInput): string[] {
   return cluster.packages.flatMap(({ name, nodes, checks }) => {
     if (checks === undefined) return [];
     const failing = (kind: FailingCheck['kind']): string =>
-      standing.failingChecks.flatMap((it) => (it.package === name && it.kind === kind ? [it.node] : [])).join(', ');
+      deviations.failingChecks.flatMap((it) => (it.package === name && it.kind === kind ? [it.node] : [])).join(', ');
     const [required, optional, weighted] = [failing('required'), failing('optional'), failing('weighted')];
     return [
       required !== '' &&
@@ -59,14 +59,14 @@ function healthCheckWarnings({ cluster, standing }: WhatIfClusterInput): string[
   });
 }
 
-function recentFailures({ cluster, standing }: WhatIfClusterInput): string[] {
+function recentFailures({ cluster, deviations }: WhatIfClusterInput): string[] {
   return cluster.packages.flatMap(({ name, stopAfterMoves = Infinity }) => {
-    const banned = standing.bans.flatMap((it) => (it.package === name ? [it.node] : [])).join(', ');
+    const banned = deviations.bans.flatMap((it) => (it.package === name ? [it.node] : [])).join(', ');
     const advice = `To clear this, run: baton package reset-failed ${name}`;
     return [
       banned !== '' &&
         `A program of package ${name} has failed on ${banned}, so the package fails over there only as a last resort. ${advice}`,
-      (standing.failovers[name] ?? 0) >= stopAfterMoves &&
+      (deviations.failovers[name] ?? 0) >= stopAfterMoves &&
         `Package ${name} will not fail over, because it has reached its limit of failovers (stopAfterMoves: ${stopAfterMoves}). ${advice}`,
     ].filter((text) => text !== false);
   });
@@ -220,10 +220,13 @@ function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCas
 }
 
 /** Warns about components that are down now, because the rest of the audit assumes that they stay down. */
-function downNow({ standing }: WhatIfClusterInput): string[] {
-  const down = [...[...standing.lost, ...standing.left].map((name) => `node ${name}`), ...Object.keys(standing.nics)];
-  if (standing.arbiterDead) down.push('the arbiter');
-  if (standing.providerFailing) down.push("the provider's API");
+function downNow({ deviations }: WhatIfClusterInput): string[] {
+  const down = [
+    ...[...deviations.lost, ...deviations.left].map((name) => `node ${name}`),
+    ...Object.keys(deviations.nics),
+  ];
+  if (deviations.arbiterDead) down.push('the arbiter');
+  if (deviations.providerFailing) down.push("the provider's API");
   return down.length === 0
     ? []
     : [

@@ -58,15 +58,15 @@ test('the estimated serial round-trip time matches the bytes actually sent', () 
   wire.loses = () => true;
   const alpha = wire.peers['alpha']!;
   alpha.sendHeartbeat('beta', [
-    { kind: PART_KIND.standing, bytes: new Uint8Array(40) },
+    { kind: PART_KIND.header, bytes: new Uint8Array(40) },
     { kind: PART_KIND.append, bytes: new Uint8Array(25) },
   ]);
   alpha.sendHeartbeat('beta', [
-    { kind: PART_KIND.standing, bytes: new Uint8Array(40) },
+    { kind: PART_KIND.header, bytes: new Uint8Array(40) },
     { kind: PART_KIND.grant, bytes: new Uint8Array(54) },
   ]);
   alpha.sendHeartbeat('beta', [
-    { kind: PART_KIND.standing, bytes: new Uint8Array(40) },
+    { kind: PART_KIND.header, bytes: new Uint8Array(40) },
     { kind: PART_KIND.answer, bytes: new Uint8Array(57) },
   ]);
   const sent = wire.lineSent

@@ -125,7 +125,7 @@ export class MembershipBench {
     for (const each of packages) this.job(each, false);
     this.health = new FakeHealth((setTime, parts) => {
       for (const part of parts) {
-        const message = part.kind === PART_KIND.standing ? null : decodeMembershipMessage(part, packages);
+        const message = part.kind === PART_KIND.header ? null : decodeMembershipMessage(part, packages);
         if (message !== null) this.sentMessages.push({ to: setTime, message });
       }
     });
@@ -186,7 +186,7 @@ export class MembershipBench {
   }
 
   receiveHeader(from: string, words: Partial<HeartbeatHeader> = {}): this {
-    const standing: HeartbeatHeader = {
+    const header: HeartbeatHeader = {
       storageId: STORAGE_IDS[from]!,
       term: 0,
       role: 'follower',
@@ -195,7 +195,7 @@ export class MembershipBench {
       jobs: {},
       ...words,
     };
-    return this.receiveParts(from, [encodeHeartbeatHeader(standing, this.packages)]);
+    return this.receiveParts(from, [encodeHeartbeatHeader(header, this.packages)]);
   }
 
   receiveAppend(

@@ -134,7 +134,7 @@ packages:
       return { web: { state: held ? 'running' : 'halted', epoch: null, held } };
     };
     const abilities = decodeCapabilities([encodeCapabilities('0.5.0')]);
-    const peer = { health: isOnline ? 'alive' : 'lost', incarnation, abilities, standing: { jobs: jobOn(node) } };
+    const peer = { health: isOnline ? 'alive' : 'lost', incarnation, abilities, header: { jobs: jobOn(node) } };
     Object.assign(env.jobs, jobOn(name));
     Object.assign(membership.peers, { [node]: peer });
     const parts = health.words.map(({ kind, text }) => ({ kind, bytes: Buffer.from(text, 'latin1') }));

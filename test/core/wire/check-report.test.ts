@@ -11,7 +11,7 @@ const told: PackageCheckResult[] = [
 
 test('a health check report is encoded to the expected bytes and decoded back', () => {
   const { kind, bytes } = encodeCheckReport({ first: 258, packages: told });
-  expect(kind).toBeLessThan(PART_KIND.standing);
+  expect(kind).toBeLessThan(PART_KIND.header);
   expect(Buffer.from(bytes).toString('hex')).toBe('01020000000000010000000702010203040600000001');
   expect(decodeCheckReport(bytes)).toEqual({ first: 258, packages: told });
 });

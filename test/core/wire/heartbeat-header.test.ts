@@ -18,7 +18,7 @@ test.each<[ReportedPackageState, number]>([
 ])(
   'the package status %j is encoded in the heartbeat header as the byte %i, and keeps its assignment number (epoch)',
   (web, byte) => {
-    const standing: HeartbeatHeader = {
+    const header: HeartbeatHeader = {
       storageId: '0'.repeat(32),
       term: 3,
       role: 'follower',
@@ -26,8 +26,8 @@ test.each<[ReportedPackageState, number]>([
       leaving: false,
       jobs: { web },
     };
-    const part = encodeHeartbeatHeader(standing, ['web']);
+    const part = encodeHeartbeatHeader(header, ['web']);
     expect(part.bytes[38]).toBe(byte);
-    expect(decodeHeartbeatHeader(part, ['web'])).toEqual(standing);
+    expect(decodeHeartbeatHeader(part, ['web'])).toEqual(header);
   },
 );

@@ -214,7 +214,7 @@ describe('the heartbeat header', () => {
     epoch: fc.option(fc.record({ term: number, revision: number })),
     held: fc.boolean(),
   });
-  const standing: fc.Arbitrary<HeartbeatHeader> = fc.record({
+  const header: fc.Arbitrary<HeartbeatHeader> = fc.record({
     storageId: hex(16),
     term: number,
     role: fc.constantFrom('follower', 'pre-candidate', 'candidate', 'coordinator'),
@@ -227,7 +227,7 @@ describe('the heartbeat header', () => {
 
   test('any heartbeat header is unchanged by encoding and decoding', () => {
     fc.assert(
-      fc.property(standing, (said) => {
+      fc.property(header, (said) => {
         expect(decodeHeartbeatHeader(encodeHeartbeatHeader(said, PACKAGES), PACKAGES)).toEqual(said);
       }),
     );

@@ -69,7 +69,7 @@ describe('an audit', () => {
         ['address: 10.78.0.1/24 }', 'address: 10.78.0.1/24 }\n    private2: { primary: hb1, address: 10.79.0.1/24 }'],
         ['address: 10.78.0.2/24 }', 'address: 10.78.0.2/24 }\n    private2: { primary: hb1, address: 10.79.0.2/24 }'],
       );
-      ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier', 'alpha.eth0': 'carrier' } };
+      ill.deviations = { ...ill.deviations, nics: { 'alpha.hb0': 'carrier', 'alpha.eth0': 'carrier' } };
       const { findings, cautions } = await runAudit(ill, { double: false, jobs: 1 });
       expect(findings.map(({ cure }) => cure)).toEqual(['Repair alpha.hb0.']);
       expect(cautions).toEqual([
@@ -84,7 +84,7 @@ it(
   { tags: 'release' },
   async () => {
     const ill = sampleSituation();
-    ill.standing = { ...ill.standing, nics: { 'alpha.hb0': 'carrier' }, holders: { web: 'alpha' } };
+    ill.deviations = { ...ill.deviations, nics: { 'alpha.hb0': 'carrier' }, holders: { web: 'alpha' } };
     const { findings } = await runAudit(ill, { double: false, jobs: 1 });
     expect(findings.map(({ kind, cure }) => [kind, cure])).toEqual([['heartbeat', 'Repair alpha.hb0.']]);
   },
@@ -126,7 +126,7 @@ describe('audited components', { tags: 'release' }, () => {
 
   it('an audit tests every component except those that are already down', () => {
     const dead = sampleSituation();
-    dead.standing = { ...dead.standing, lost: ['beta'], nics: { 'alpha.eth1': 'carrier' }, arbiterDead: true };
+    dead.deviations = { ...dead.deviations, lost: ['beta'], nics: { 'alpha.eth1': 'carrier' }, arbiterDead: true };
     const names = listComponents(dead).map(({ kind, name }) => `${kind} ${name}`);
     expect(names).toEqual([
       ...['switch left', 'switch right', 'switch private1', 'trunk left-core', 'trunk right-core'],

@@ -73,7 +73,7 @@ it.each([
       timeline: faults.map((fault) => ({ at: 1000, what: 'fault', text: `service-off ${fault}` })),
       endedAt: 5000,
     } as unknown as ScenarioReport;
-    const situation = { ...checked, standing: { ...checked.standing, failingChecks: failing } };
+    const situation = { ...checked, deviations: { ...checked.deviations, failingChecks: failing } };
     const [found] = computeOutcome(situation, { report, fromMs: 1000, differs: [] }, { skipsDeadServices }).packages;
     expect([found!.ms, found!.forGood, found!.onDeadService ?? false]).toEqual([ms, isDown, isDown]);
   },

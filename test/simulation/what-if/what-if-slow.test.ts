@@ -91,7 +91,7 @@ describe('what-if', () => {
       expect(moved.packages).toMatchObject([{ before: 'alpha', after: ['beta'] }]);
       expect(moved.timeline.map(({ text }) => text).join()).toContain('(check-failed)');
       const failingChecks = [{ node: 'beta', package: 'web', nth: 1, kind: 'optional' } as const];
-      const ill = { ...checked, standing: { ...checked.standing, failingChecks } };
+      const ill = { ...checked, deviations: { ...checked.deviations, failingChecks } };
       expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([
         { after: ['alpha'], outage: { forGood: 1 }, onDeadService: true },
       ]);
@@ -146,7 +146,7 @@ describe('what-if', () => {
 
   it('what-if starts from the live state, including a moved package and a dead NIC on the other node', async () => {
     const live = await liveSituation(['drop both alpha.eth0'], [['package', 'move', 'web', '--to', 'beta']]);
-    expect(live.standing).toMatchObject({
+    expect(live.deviations).toMatchObject({
       holders: { web: 'beta' },
       nics: { 'alpha.eth0': expect.any(String) as string },
       lost: [],
@@ -158,7 +158,7 @@ describe('what-if', () => {
 
   it('what-if predicts a permanent outage if the live cluster has already lost its only standby', async () => {
     const live = await liveSituation(['power-off alpha']);
-    expect(live.standing).toMatchObject({ lost: ['alpha'], holders: { web: 'beta' } });
+    expect(live.deviations).toMatchObject({ lost: ['alpha'], holders: { web: 'beta' } });
     const { packages, differs } = await ask(live, 'power-off beta');
     expect(differs).toEqual([]);
     expect(packages).toMatchObject([{ before: 'beta', after: [null], outage: { forGood: 1 } }]);
@@ -176,7 +176,7 @@ describe('what-if', () => {
         ],
         ['nodes: [alpha, beta]', 'nodes: [alpha, beta, gamma]'],
       );
-      three.standing = { ...three.standing, lost: ['gamma', 'alpha'], holders: { web: 'beta' } };
+      three.deviations = { ...three.deviations, lost: ['gamma', 'alpha'], holders: { web: 'beta' } };
       const { packages, addresses, differs } = await ask(three, 'cut beta.eth1', 'power-off alpha');
       expect(differs).toEqual([]);
       expect(packages).toMatchObject([{ before: 'beta', after: ['beta'], outage: { mostMs: 0 } }]);
@@ -203,7 +203,7 @@ describe('what-if', () => {
 
   it('what-if takes into account that an operator has stopped a package', async () => {
     const live = await liveSituation([], [['package', 'halt', 'web']]);
-    expect(live.standing.stopped).toEqual(['web']);
+    expect(live.deviations.stopped).toEqual(['web']);
     const { packages } = await ask(live, 'power-off alpha');
     expect(packages).toMatchObject([{ before: null, after: [null] }]);
   });

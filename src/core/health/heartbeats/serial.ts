@@ -81,7 +81,7 @@ export function sendSerialHeartbeat(
 function isForLine(part: HeartbeatPart): boolean {
   const { kind } = part;
   return (
-    (kind >= PART_KIND.standing && kind !== PART_KIND.reachability && !isConfigTransferPart(part)) ||
+    (kind >= PART_KIND.header && kind !== PART_KIND.reachability && !isConfigTransferPart(part)) ||
     kind === NIC_REPORT_PART_KIND ||
     kind === KEY_REPORT_PART_KIND
   );

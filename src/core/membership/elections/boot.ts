@@ -88,5 +88,5 @@ export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions,
 function isHeard({ env, state }: MembershipContextWithoutActions, name: string): boolean {
   if (name === ARBITER_VOTER_NAME) return isArbiterReached(state);
   const peer = state.peers[name];
-  return name === env.self.name || (peer?.health === 'alive' && peer.standing !== null);
+  return name === env.self.name || (peer?.health === 'alive' && peer.header !== null);
 }

@@ -96,8 +96,8 @@ export function isWaitingForPeersAfterBoot(context: MembershipContextWithoutActi
   const present = (voter: VoterKey): boolean =>
     voter === self ||
     Object.entries(state.peers).some(
-      ([name, { health, standing }]) =>
-        health === 'alive' && standing !== null && voter === voterKey({ name, storageId: standing.storageId }),
+      ([name, { health, header }]) =>
+        health === 'alive' && header !== null && voter === voterKey({ name, storageId: header.storageId }),
     );
   return !isQuorum(document.voters, present);
 }

@@ -40,8 +40,8 @@ const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], re
  */
 export function nodesBlockingFormation({ env, state }: MembershipContextWithoutActions): string[] {
   return otherNodeNames(env).filter((node) => {
-    const { health, standing } = state.peers[node] ?? {};
-    return health !== 'alive' || !standing || standing.version.term >= 0;
+    const { health, header } = state.peers[node] ?? {};
+    return health !== 'alive' || !header || header.version.term >= 0;
   });
 }
 
@@ -97,8 +97,8 @@ function presentVoters(context: MembershipContextWithoutActions): Voter[] {
   const { env, state } = context;
   const removed = state.record.document?.orders.removedNodes ?? [];
   const peers = otherNodeNames(env).flatMap((name) => {
-    const { health, standing } = state.peers[name] ?? {};
-    return health === 'alive' && standing ? [{ name, storageId: standing.storageId }] : [];
+    const { health, header } = state.peers[name] ?? {};
+    return health === 'alive' && header ? [{ name, storageId: header.storageId }] : [];
   });
   return [selfVoter(context), ...peers.filter(({ name }) => !removed.includes(name))].sort((a, b) =>
     a.name < b.name ? -1 : 1,
@@ -116,8 +116,8 @@ export function distributeInitialState({ env, state, now }: MembershipContextWit
   if (now < state.spreadAt) return;
   const { heartbeatMs } = env.cluster.timing;
   for (const { name, storageId } of document.voters.next) {
-    const { health, standing } = state.peers[name] ?? {};
-    if (health !== 'alive' || standing?.storageId !== storageId || standing.version.term >= 0) continue;
+    const { health, header } = state.peers[name] ?? {};
+    if (health !== 'alive' || header?.storageId !== storageId || header.version.term >= 0) continue;
     inlineOrChunkClusterState(state, name, document, { founds: true, term: state.record.term });
     state.spreadAt = now + heartbeatMs;
   }
@@ -140,9 +140,9 @@ export function whyForceStartIsRefused({ env, state, now }: MembershipContextWit
   if (!isRecordOnDisk(state))
     return 'the state directory cannot be written. Free some space or repair the file system first';
   const newer = otherNodeNames(env).find((name) => {
-    const { health, standing } = state.peers[name] ?? {};
+    const { health, header } = state.peers[name] ?? {};
     return (
-      health === 'alive' && standing && compareVersions(standing.version, clusterStateVersionInRecord(state.record)) > 0
+      health === 'alive' && header && compareVersions(header.version, clusterStateVersionInRecord(state.record)) > 0
     );
   });
   return newer === undefined
@@ -200,7 +200,7 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
       ? `no coordinator was elected although this node can reach ${names.join(', ')}. Run baton status there to see whether the state directory is writable, or stop batond there and repeat this command`
       : null;
   }
-  const terms = Object.values(state.peers).map(({ standing }) => standing?.term ?? 0);
+  const terms = Object.values(state.peers).map(({ header }) => header?.term ?? 0);
   const knownTerm = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms);
   const version = { term: forcedTerm(env, knownTerm, document?.version.revision ?? 0, unixMs), revision: 0 };
   if (state.election.role !== 'follower') becomeFollower(context);

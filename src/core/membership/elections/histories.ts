@@ -21,8 +21,8 @@ export function nodesForcedWithoutThisNode(
   { state }: MembershipContextWithoutActions,
   { version }: ClusterState,
 ): string[] {
-  return Object.entries(state.peers).flatMap(([name, { standing }]) =>
-    standing !== null && isAfterForce(standing.version, version) ? name : [],
+  return Object.entries(state.peers).flatMap(([name, { header }]) =>
+    header !== null && isAfterForce(header.version, version) ? name : [],
   );
 }
 
@@ -56,7 +56,7 @@ export function handleRivalCoordinator(context: MembershipContext, election: Coo
   const { env, state, now } = context;
   // An append that was sent before the role was passed on can arrive afterward (rule H2).
   const mayBeLate = election.inheritedLeaseEnd !== undefined && now < election.since + env.cluster.timing.nodeTimeoutMs;
-  if (state.kind !== 'voting' || mayBeLate || state.peers[node]?.standing?.role !== 'coordinator') return;
+  if (state.kind !== 'voting' || mayBeLate || state.peers[node]?.header?.role !== 'coordinator') return;
   raiseAlarm(context, 'dual', 'dual', {}, { peer: node, term: state.record.term });
   followHigherTerm(context, nextOwnRange(context));
 }

@@ -29,13 +29,13 @@ export function abandonRestoredRun(context: MembershipContext): void {
 /** Adopts the term of a peer's first report. A voter casts no new vote in the term that it has stored. */
 export function adoptTermAfterRollback(context: MembershipContext, node: string): void {
   const { wasRolledBack, kind, peers } = context.state;
-  if (wasRolledBack && kind === 'voting') followHigherTerm(context, peers[node]?.standing?.term ?? 0);
+  if (wasRolledBack && kind === 'voting') followHigherTerm(context, peers[node]?.header?.term ?? 0);
 }
 
 /** Returns whether this node must not vote yet, because a running peer may still have to report its term. */
 export function awaitsTermsAfterRollback({ env, state, now }: MembershipContextWithoutActions): boolean {
   if (!state.wasRolledBack || now - state.startedAt >= env.cluster.timing.nodeTimeoutMs) return false;
-  return Object.values(state.peers).some(({ standing }) => standing === null);
+  return Object.values(state.peers).some(({ header }) => header === null);
 }
 
 /** The restored cluster state may list this node as the only voter, so that nobody could refuse to elect it. */
@@ -44,7 +44,7 @@ export function mustNotCampaignAfterRollback(context: MembershipContextWithoutAc
   if (!wasRolledBack) return false;
   const own = clusterStateVersionInRecord(record);
   const isBehind = Object.values(peers).some(
-    ({ health, standing }) => health === 'alive' && standing !== null && compareVersions(standing.version, own) > 0,
+    ({ health, header }) => health === 'alive' && header !== null && compareVersions(header.version, own) > 0,
   );
   return isBehind || awaitsTermsAfterRollback(context);
 }

@@ -83,7 +83,7 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
   const { node: holder = null, isLetGo } = document.placements[name] ?? {};
   for (const { name: node } of env.cluster.nodes) {
     const peer = state.peers[node];
-    const job = node === env.self.name ? env.jobs[name] : peer?.standing?.jobs[name];
+    const job = node === env.self.name ? env.jobs[name] : peer?.header?.jobs[name];
     const isHeard = node === env.self.name || isOnline(peer);
     const cut = document.fences?.[node]?.cut;
     // A node that sends heartbeats has power, even if it was recorded as powered off.
@@ -104,7 +104,7 @@ export type PeerRelease = Extract<FenceWait, { code: 'unclean' | 'stop-unconfirm
 /** Rule X2: finds an online peer that can reach the storage, and reports that it may hold the package. */
 export function findHoldingPeer({ peers, record }: MembershipState, name: string): PeerRelease | null {
   for (const [node, peer] of Object.entries(peers)) {
-    const job = peer.standing?.jobs[name];
+    const job = peer.header?.jobs[name];
     if (isOnline(peer) && job?.held && record.document?.fences?.[node]?.cut !== 'storage')
       return { code: job.isUnclean ? 'unclean' : 'stop-unconfirmed', node, package: name };
   }

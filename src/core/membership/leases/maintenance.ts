@@ -87,8 +87,8 @@ export function nodesStillInMaintenance(
     if (Object.values(placements).every((placement) => placement.node !== node)) return false;
     if (hasLostPower(env, state, node)) return false;
     if (node === env.self.name) return mayOwnGateStayOpenPastLease(env, state);
-    const { standing, healthFlags } = state.peers[node] ?? {};
-    return !standing || compareVersions(standing.version, version) < 0 || healthFlags!.outlastsLease === true;
+    const { header, healthFlags } = state.peers[node] ?? {};
+    return !header || compareVersions(header.version, version) < 0 || healthFlags!.outlastsLease === true;
   });
 }
 

@@ -93,8 +93,8 @@ function isOver(
   if (node === env.self.name) return run !== env.incarnation && !mayOwnGateStayOpenPastLease(env, state);
   if (now >= restartGraceEndsAt(state, election, node)) return true;
   const peer = state.peers[node];
-  if (!peer?.standing || peer.incarnation === run) return false;
-  return compareVersions(peer.standing.version, document.version) >= 0 && !peer.healthFlags.outlastsLease;
+  if (!peer?.header || peer.incarnation === run) return false;
+  return compareVersions(peer.header.version, document.version) >= 0 && !peer.healthFlags.outlastsLease;
 }
 
 export function withPendingDaemonRestarts(document: ClusterState, restarts: Record<string, string>): ClusterState {

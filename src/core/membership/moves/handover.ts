@@ -72,8 +72,8 @@ export function canPrepareHandover({ env, state }: MembershipContextWithoutActio
   if (state.kind !== 'voting' || candidate === undefined || needsFence(env, state, candidate)) return false;
   if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
   return otherNodeNames(env).every((node) => {
-    const { standing = null, abilities } = state.peers[node] ?? {};
-    return standing === null || abilities?.handsOver === true;
+    const { header = null, abilities } = state.peers[node] ?? {};
+    return header === null || abilities?.handsOver === true;
   });
 }
 

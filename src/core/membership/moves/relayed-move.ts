@@ -60,7 +60,7 @@ const namesWithDependents = memoizeByObject(
 function whyNodesCannotRelay(env: NodeEnvironment, state: MembershipState, nodes: readonly string[]): string | null {
   for (const node of otherNodeNames(env)) {
     const peer = state.peers[node];
-    if (peer?.standing && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
+    if (peer?.header && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
     if (peer?.abilities.kernelRefusesRelays && nodes.includes(node))
       return `the kernel of ${node} lacks the nftables features for forwarding`;
   }
@@ -70,7 +70,7 @@ function whyNodesCannotRelay(env: NodeEnvironment, state: MembershipState, nodes
 
 /** Returns whether the node's daemon has rules M8 and M9, and can end a drain on request. They came with baton 0.4.0. */
 export function knowsDrainControl({ peers }: MembershipState, node: string): boolean {
-  return !peers[node]?.standing || !/^0\.[123]\./.test(peers[node].abilities.version);
+  return !peers[node]?.header || !/^0\.[123]\./.test(peers[node].abilities.version);
 }
 
 export function canRelayMove(

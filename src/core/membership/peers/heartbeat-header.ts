@@ -55,9 +55,9 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   }
   if (isDeepEqual(facts, state.words)) return;
   state.words = facts;
-  const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: env.jobs };
+  const header: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: env.jobs };
   health.setRecurringParts([
-    encodeHeartbeatHeader(standing, packageNames(env)),
+    encodeHeartbeatHeader(header, packageNames(env)),
     encodeCapabilities(env.version, state.relayError !== undefined),
     ...encodeHealthFlags(healthFlags),
   ]);
@@ -67,7 +67,7 @@ export function initialMembershipPeer(): MembershipState['peers'][string] {
   const never = { heardAt: NEVER, otherFileAt: NEVER, aliveAt: NEVER, steadyAt: NEVER };
   return {
     health: 'unheard',
-    standing: null,
+    header: null,
     healthFlags: NO_HEALTH_FLAGS,
     abilities: NO_CAPABILITIES,
     incarnation: '',
@@ -95,7 +95,7 @@ export function syncPeerHealthAndListLeaving(
     known.otherFileAt = current.otherFileAt;
     if (current.incarnation !== known.incarnation) {
       known.incarnation = current.incarnation;
-      known.standing = null;
+      known.header = null;
       delete known.headerSequence;
       known.healthFlags = NO_HEALTH_FLAGS;
       known.abilities = NO_CAPABILITIES;
@@ -121,7 +121,7 @@ export function handleHeartbeatHeader(
   { env, state }: MembershipContextWithoutActions,
   heartbeat: AcceptedHeartbeat,
 ): void {
-  const part = heartbeat.parts.find(({ kind }) => kind === PART_KIND.standing);
+  const part = heartbeat.parts.find(({ kind }) => kind === PART_KIND.header);
   const peer = state.peers[heartbeat.node];
   // A heartbeat that another has overtaken would turn the peer's state back.
   if (peer === undefined || heartbeat.sequence < (peer.headerSequence ?? 0)) return;
@@ -130,9 +130,9 @@ export function handleHeartbeatHeader(
   if (part === undefined) return;
   peer.headerSequence = heartbeat.sequence;
   peer.abilities = decodeCapabilities(heartbeat.parts);
-  const standing = decodeHeaderCached(part, packageNames(env));
-  if (standing === null) countDroppedInput(state, 'standing-malformed');
-  else peer.standing = withOmittedEpochs(standing, heartbeat.node, state.record.document);
+  const header = decodeHeaderCached(part, packageNames(env));
+  if (header === null) countDroppedInput(state, 'standing-malformed');
+  else peer.header = withOmittedEpochs(header, heartbeat.node, state.record.document);
 }
 
 /**

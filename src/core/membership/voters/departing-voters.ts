@@ -54,7 +54,7 @@ function mayBeSiteShutdown(
   const isMaintenance = (name: string): boolean =>
     document.orders.haltedNodes.includes(name) || state.peers[name]!.healthFlags.asksForTime === true;
   const voting = departing.filter((name) =>
-    isVoter(document.voters, { name, storageId: state.peers[name]!.standing?.storageId ?? '' }),
+    isVoter(document.voters, { name, storageId: state.peers[name]!.header?.storageId ?? '' }),
   );
   if (voting.some(isMaintenance)) return false;
   const missing = unavailableVoters(context, document);

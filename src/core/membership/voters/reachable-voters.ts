@@ -33,8 +33,8 @@ export function absentVoters(env: NodeEnvironment, state: MembershipState, { vot
       if (name === ARBITER_VOTER_NAME)
         return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
       if (name === env.self.name) return storageId !== state.record.storageId;
-      const { health, standing } = state.peers[name] ?? {};
-      return health !== 'alive' || standing?.storageId !== storageId;
+      const { health, header } = state.peers[name] ?? {};
+      return health !== 'alive' || header?.storageId !== storageId;
     })
     .map(({ name }) => name);
   return [...new Set(absent)];

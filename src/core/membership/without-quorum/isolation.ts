@@ -38,7 +38,7 @@ export function updateIsolation(context: MembershipContextWithoutActions, health
   own.targetSince = reachesTarget ? (own.targetSince ?? now) : null;
   const isTargetSteady = now - (own.targetSince ?? now) >= TARGET_STEADY_MS;
   if (isTargetSteady && state.isLastNode) own.hasReachedTargetAlone = true;
-  else if (hearsPeer && peer.standing?.term === state.record.term) own.hasReachedTargetAlone = false;
+  else if (hearsPeer && peer.header?.term === state.record.term) own.hasReachedTargetAlone = false;
 
   if (isTargetSteady) own.degree = ISOLATION.none;
   else if (!receives) own.degree = ISOLATION.noFrames;

@@ -120,7 +120,7 @@ function isPeerRunningUnheard(context: MembershipContextWithoutActions, health: 
 /** Returns whether the peer leads, or could take over because this node has no link on which to answer its probes. */
 export function mayPeerBeLeading(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const peer = peerOf(context);
-  if (peer?.health === 'alive' && peer.standing?.role === 'coordinator') return true;
+  if (peer?.health === 'alive' && peer.header?.role === 'coordinator') return true;
   return isPeerRunningUnheard(context, health) || !hasRequiredLink(context, health);
 }
 
@@ -147,7 +147,7 @@ export function isPeerGoneAndWillProbe(context: MembershipContextWithoutActions)
   const { env, state, now } = context;
   const peer = peerOf(context);
   if (peer === undefined) return true;
-  if (!canProbeSharedPackages(env.cluster) || (peer.standing !== null && !peer.abilities.keepsServing)) return false;
+  if (!canProbeSharedPackages(env.cluster) || (peer.header !== null && !peer.abilities.keepsServing)) return false;
   if (peer.health === 'left' || state.unleased === 'on') return true;
   return now - Math.max(peer.heardAt, state.startedAt) >= longSilenceMs(env);
 }

@@ -26,7 +26,7 @@ export function isServing({ env, state }: MembershipContextWithoutActions): bool
  */
 export function updateNewcomerStatus(context: MembershipContext, health: HealthPort): void {
   const { env, state, now } = context;
-  if (state.peers[otherNodeNames(env)[0] ?? '']?.standing?.term === state.record.term) endNewcomerStatus(context);
+  if (state.peers[otherNodeNames(env)[0] ?? '']?.header?.term === state.record.term) endNewcomerStatus(context);
   health.setOwnPresence({
     isNewcomer: state.newcomer !== undefined,
     isServing: isServing(context),
@@ -41,9 +41,9 @@ export function mustOutbidNewcomer(context: MembershipContextWithoutActions, nod
   const { election, newcomer } = state;
   const peer = state.peers[node];
   const ageS = peer?.healthFlags.newcomerForS;
-  if (ageS === undefined || !peer?.standing || peer.standing.term <= state.record.term) return false;
+  if (ageS === undefined || !peer?.header || peer.header.term <= state.record.term) return false;
   if (election.role !== 'coordinator' || !isServing(context)) return false;
-  if (peer.standing.role !== 'coordinator') return true;
+  if (peer.header.role !== 'coordinator') return true;
   const servingSince = election.wasServingBefore ? (newcomer?.since ?? NEVER) : election.since;
   const peerBootedAt = now - 1000 * ageS;
   // Of two newcomers, at most one may find that it came first, or they would outbid each other indefinitely.
@@ -57,9 +57,9 @@ export function mustOutbidNewcomer(context: MembershipContextWithoutActions, nod
  */
 export function mustAwaitServingPeer({ env, state, now }: MembershipContextWithoutActions): boolean {
   const peer = state.peers[otherNodeNames(env)[0] ?? ''];
-  if (state.newcomer === undefined || !peer?.standing) return false;
+  if (state.newcomer === undefined || !peer?.header) return false;
   if (now - peer.aliveAt >= FAILOVER_TIMEOUTS * env.cluster.timing.nodeTimeoutMs) return false;
-  return Object.values(peer.standing.jobs).some((job) => job.state === 'running');
+  return Object.values(peer.header.jobs).some((job) => job.state === 'running');
 }
 
 /**

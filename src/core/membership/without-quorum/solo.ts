@@ -43,8 +43,8 @@ export function electCoordinatorWithoutQuorum(
   const { env, state, now } = context;
   const peer = peerOf(context);
   updateLastNode(context, health);
-  const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
-  const otherCoordinator = isPeerOnline && peer.standing?.role === 'coordinator' ? peer.standing : null;
+  const isPeerOnline = peer?.health === 'alive' && peer.header !== null;
+  const otherCoordinator = isPeerOnline && peer.header?.role === 'coordinator' ? peer.header : null;
   if (state.election.role === 'coordinator') {
     // A header with this node's own term was sent before the peer passed the role on (rule H2).
     if (otherCoordinator !== null && otherCoordinator.term !== state.record.term) {
@@ -86,14 +86,14 @@ export function outbidPeer(context: MembershipContext, node: string): void {
 function mustOutbid(context: MembershipContextWithoutActions, node: string): boolean {
   const { env, state, now } = context;
   const peer = state.peers[node];
-  if (!peer?.standing || peer.standing.term <= state.record.term) return false;
+  if (!peer?.header || peer.header.term <= state.record.term) return false;
   if (state.isolation === undefined || !isServing(context) || currentLeaseEnd(context) === null)
     return mustOutbidNewcomer(context, node);
   const moreIsolated = moreIsolatedNode(context, node);
   if (moreIsolated !== null) return moreIsolated === 'peer';
   // A returning peer may have begun a term just before it heard this node.
   const hasJustReturned = now - peer.aliveAt < env.cluster.timing.nodeTimeoutMs;
-  const servesNothing = Object.values(peer.standing.jobs).every(({ held }) => !held);
+  const servesNothing = Object.values(peer.header.jobs).every(({ held }) => !held);
   return (hasJustReturned && servesNothing) || mustOutbidNewcomer(context, node);
 }
 
@@ -111,8 +111,8 @@ function shouldStepDownAlone(context: MembershipContextWithoutActions, health: H
 function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
   const { env, state, now } = context;
   if (!isElectionDue(context)) return false;
-  const standing = peerOf(context)!.standing!;
-  const order = compareVersions(clusterStateVersionInRecord(state.record), standing.version);
+  const header = peerOf(context)!.header!;
+  const order = compareVersions(clusterStateVersionInRecord(state.record), header.version);
   const isFirst = order > 0 || (order === 0 && env.self.name < otherNodeNames(env)[0]!);
   const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(env);
   scheduleElectionRetry(context, minElectionTimeoutMs(env));
@@ -130,7 +130,7 @@ export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutA
   const { otherFileAt = NEVER, health } = peer ?? {};
   // A peer that sends no heartbeat header has nothing on its disk and cannot lead, so its heartbeats do not extend the
   // wait.
-  const heardAt = (health === 'alive' && peer?.standing === null ? peer.aliveAt : peer?.heardAt) ?? NEVER;
+  const heardAt = (health === 'alive' && peer?.header === null ? peer.aliveAt : peer?.heardAt) ?? NEVER;
   // A peer with a different configuration is otherwise ignored, but it may be serving.
   const otherConfigUntil = otherFileAt + nodeTimeoutMs;
   if (health === 'left') return Math.max(state.startedAt, otherConfigUntil);
@@ -178,7 +178,7 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   // Leave the lead to the peer if the last heartbeat from its current daemon run said that it is coordinator. Both
   // nodes judge only by that last message, because a node that made itself coordinator during the silence does not know
   // whether its peer still is one.
-  if (peer?.standing?.role === 'coordinator') return true;
+  if (peer?.header?.role === 'coordinator') return true;
   if (election.role === 'coordinator' && peer && election.answered[name]?.incarnation === peer.incarnation)
     return false;
   return nodes[0]?.name === name;
@@ -191,7 +191,7 @@ function takeOverAsCoordinator(context: MembershipContext): void {
     0,
     env.cluster.nodes.findIndex(({ name }) => name === env.self.name),
   );
-  const highestTerm = Math.max(state.record.term, peerOf(context)?.standing?.term ?? 0);
+  const highestTerm = Math.max(state.record.term, peerOf(context)?.header?.term ?? 0);
   const term = highestTerm + 1 + ((highestTerm + 1 + index) % 2);
   const self = selfVoter(context);
   const document: ClusterState = state.record.document ?? initialClusterState(env, { term: 0, revision: 0 }, [self]);

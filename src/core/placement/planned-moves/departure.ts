@@ -39,7 +39,7 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   const kept = Object.keys(jobs).filter((name) => jobs[name]!.held);
   if (kept.length === 0) return;
   const isLast = Object.values(context.membership.peers).every(
-    ({ health, standing }) => health !== 'alive' || standing?.leaving === true,
+    ({ health, header }) => health !== 'alive' || header?.leaving === true,
   );
   const evidence = { kept, ...(isLast && { isLast }) };
   logEvent(context, { event: 'node-stopping', cause: late ? 'too-late' : 'nobody-can-receive', evidence });

@@ -16,8 +16,8 @@ import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.j
 export function currentReports({ env, membership }: PlacementStageContext, document: ClusterState): Reports {
   const nodes: Reports['nodes'] = { [env.self.name]: { health: 'alive', jobs: env.jobs } };
   for (const name in membership.peers) {
-    const { health, standing } = membership.peers[name]!;
-    nodes[name] = { health, jobs: standing?.jobs ?? {} };
+    const { health, header } = membership.peers[name]!;
+    nodes[name] = { health, jobs: header?.jobs ?? {} };
   }
   return { nodes, document };
 }
@@ -125,8 +125,8 @@ function mayBeServedUnleased({ env, membership }: PlacementStageContext, { docum
     job?.epoch != null && job.state !== 'suspended' && compareVersions(job.epoch, placement.epoch) === 0;
   if (placement.node === env.self.name && hasReplacedIt) return false;
   return Object.values(membership.peers).some(
-    ({ health, healthFlags, standing }) =>
-      health === 'lost' && healthFlags.outlastsLease && standing?.jobs[name]?.state === 'running',
+    ({ health, healthFlags, header }) =>
+      health === 'lost' && healthFlags.outlastsLease && header?.jobs[name]?.state === 'running',
   );
 }
 

@@ -16,7 +16,7 @@ export function providerStatus(
   { name, node, state }: PackageStatus,
 ): ProviderStatus | undefined {
   if (findPackage(env.cluster, name)?.providerAddresses === undefined) return undefined;
-  const job = node === env.self.name ? env.jobs[name] : peers[node ?? '']?.standing?.jobs[name];
+  const job = node === env.self.name ? env.jobs[name] : peers[node ?? '']?.header?.jobs[name];
   const addresses = providerTargets(env.cluster)
     .filter((target) => target.package === name)
     .map((target) => addressStatus(provider, now, target));

@@ -40,12 +40,12 @@ describe('heartbeats between two nodes', () => {
   test('the heartbeat header and other message parts are delivered once, even if they arrive over several paths', () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
-    health.setRecurringParts(alpha.state, [{ kind: PART_KIND.standing, bytes: Uint8Array.of(0, 255, 3) }]);
+    health.setRecurringParts(alpha.state, [{ kind: PART_KIND.header, bytes: Uint8Array.of(0, 255, 3) }]);
     beta.heard.length = 0;
     alpha.sendHeartbeat('beta', [{ kind: PART_KIND.append, bytes: Uint8Array.of(9) }]);
     wire.run(1);
     const words = beta.heard.map(({ node, parts }) => [node, ...parts.map(({ kind, bytes }) => [kind, ...bytes])]);
-    expect(words).toEqual([['alpha', [PART_KIND.standing, 0, 255, 3], [PART_KIND.append, 9]]]);
+    expect(words).toEqual([['alpha', [PART_KIND.header, 0, 255, 3], [PART_KIND.append, 9]]]);
     expect(beta.heard[0]!.incarnation).toBe(alpha.incarnation);
     expect(beta.state.dropped['heartbeat-duplicate']).toBeGreaterThan(0);
   });

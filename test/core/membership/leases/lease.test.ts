@@ -76,8 +76,8 @@ test.each<[string, Situation, boolean]>([
   if (rival) {
     const peer = state.peers['beta']!;
     peer.health = rival.health ?? 'alive';
-    peer.standing = {
-      ...peer.standing!,
+    peer.header = {
+      ...peer.header!,
       jobs: { web: { state: 'running', epoch: makeVersion(1, 1), held: true, ...rival } },
     };
   }

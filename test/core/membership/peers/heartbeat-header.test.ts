@@ -6,7 +6,7 @@ test('the header of an overtaken heartbeat is ignored, but a new daemon starts i
   const bench = new MembershipBench();
   const receive = (sequence: number, leaving: boolean) => {
     bench.sequence = sequence;
-    return bench.receiveHeader('beta', { leaving }).state.peers['beta']!.standing!.leaving;
+    return bench.receiveHeader('beta', { leaving }).state.peers['beta']!.header!.leaving;
   };
   expect([receive(7, false), receive(9, true), receive(8, false)]).toEqual([false, true, true]);
   bench.receiveParts('beta', [], 'beta-2');

@@ -74,7 +74,7 @@ describe('a node whose disk accepts no writes', () => {
 
 test("a peer's health flags stay in effect until its next heartbeat header arrives", () => {
   const stand = new MembershipBench();
-  const standing = encodeHeartbeatHeader(
+  const header = encodeHeartbeatHeader(
     {
       storageId: STORAGE_IDS['beta']!,
       term: 0,
@@ -86,10 +86,10 @@ test("a peer's health flags stay in effect until its next heartbeat header arriv
     stand.packages,
   );
   const stores = (): boolean => member.buildCoordinatorViewOfNode(stand.env, stand.state, stand.now, 'beta').stores;
-  stand.receiveParts('beta', [standing, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
+  stand.receiveParts('beta', [header, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
   expect(stores()).toBe(false);
   stand.receiveParts('beta', []);
   expect(stores()).toBe(false);
-  stand.receiveParts('beta', [standing]);
+  stand.receiveParts('beta', [header]);
   expect(stores()).toBe(true);
 });

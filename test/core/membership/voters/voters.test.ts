@@ -51,7 +51,7 @@ function wanted({
   for (const name of left)
     state.peers[name] = {
       health: 'left',
-      standing: null,
+      header: null,
       healthFlags: NO_HEALTH_FLAGS,
       abilities: NO_CAPABILITIES,
       incarnation: '',
