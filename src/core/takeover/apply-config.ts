@@ -123,7 +123,7 @@ function isStranded(env: NodeEnvironment, net: NetState): boolean {
  * configured is recorded as owned, so that it will be removed.
  */
 function withNewPrimary({ env, state }: ApplyContext, net: NetState, from: string, to: string): NetState {
-  const { addresses, routes } = net.portfolio;
+  const { addresses, routes } = net.nicConfig;
   if (!hasConfiguredNic(env.self, from)) {
     const steps = [
       ...addresses.map((address): KernelNetworkChange => ({ do: 'add-address', nic: from, address })),
@@ -131,8 +131,8 @@ function withNewPrimary({ env, state }: ApplyContext, net: NetState, from: strin
     ];
     state.ledger = ownedResourcesAfterSteps(state.ledger, steps, []);
   }
-  net.portfolio = {
-    ...net.portfolio,
+  net.nicConfig = {
+    ...net.nicConfig,
     addresses: addresses.map((address) => addressOnNic(address, from, to)),
     routes: routes.map((route) => routeOnNic(route, from, to)),
   };
@@ -149,7 +149,7 @@ function migrateNet(net: NetState, own: NodeNet): NetState {
     reconfigureFromScratch(net, own.primary);
   }
   stopAwaitingNics(net, (nic) => !nics.includes(nic));
-  net.portfolio = withConfiguredAddresses(net.portfolio, own);
+  net.nicConfig = withConfiguredAddresses(net.nicConfig, own);
   net.dirty = true;
   return net;
 }

@@ -73,7 +73,7 @@ export function status(
 
 function nicStatus(env: NodeEnvironment, state: TakeoverState, nic: string): MovedNic {
   const nets = env.self.nets.filter((own) => primaryAndStandbyNics(own).includes(nic));
-  const keys = new Set(nets.flatMap((own) => state.nets[own.net]?.portfolio.addresses.map(addressKey) ?? []));
+  const keys = new Set(nets.flatMap((own) => state.nets[own.net]?.nicConfig.addresses.map(addressKey) ?? []));
   const there = env.host[nic]?.addresses.filter((address) => keys.has(addressKey(address))) ?? [];
   const own = there.map(({ local, prefixLength }) => `${local}/${prefixLength}`);
   const floating = floatingAddressesOnNic(

@@ -345,7 +345,7 @@ function isOurs(context: TakeoverContext, nic: string, address: string): boolean
   if (findFloatingAddressOn(env, nic, address))
     return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);
   const net = Object.values(state.nets).find(
-    (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),
+    (x) => x.active === nic && x.nicConfig.addresses.some(({ local }) => local === address),
   );
   const change = net && pendingChange(net);
   if (!net || (change?.kind === 'switch' && change.from === nic)) return false;

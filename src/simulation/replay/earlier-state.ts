@@ -117,8 +117,12 @@ function isRecord(value: unknown): value is object {
 }
 
 /** Renames the fields that versions up to 0.8.0 recorded under other names. */
-function renameFieldsOf080({ membership }: NodeState): void {
+function renameFieldsOf080({ membership, takeover }: NodeState): void {
   for (const peer of Object.values(membership.peers)) move(peer, 'standing', 'header');
+  for (const net of Object.values(takeover.nets)) {
+    move(net, 'portfolio', 'nicConfig');
+    if (net.mac.move !== null) move(net.mac.move.request, 'portfolio', 'nicConfig');
+  }
 }
 
 /** Renames the fields that versions up to 0.2.0 recorded under other names. */

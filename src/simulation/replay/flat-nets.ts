@@ -10,7 +10,7 @@ export function convertFlatNets({ takeover }: NodeState): void {
 
 function convertNet(old: Fields): NetState {
   const net = initialNetState('', '', 0);
-  copy(net, old, 'net', 'active', 'portfolio', 'dirty', 'configuredFrom', 'refusedRoutes', 'askAgainAt');
+  copy(net, old, 'net', 'active', 'nicConfig=portfolio', 'dirty', 'configuredFrom', 'refusedRoutes', 'askAgainAt');
   copy(net.evaluation, old, 'health', 'reason', 'wasUp', 'refused', 'unsuitable', 'lookAt');
   copy(net.progress, old, 'unfinished');
   copy(net.outcomes, old, 'switches', 'manual', 'residents', 'leftOn', 'retryAt', 'retries');

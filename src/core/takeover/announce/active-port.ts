@@ -15,9 +15,9 @@ export function announceAfterPortChange(context: TakeoverContext, { nic, bond, p
   const before = known[nic] ?? active;
   known[nic] = active;
   if (before === active) return;
-  for (const { net, portfolio } of Object.values(state.nets).filter((it) => it.active === nic)) {
+  for (const { net, nicConfig } of Object.values(state.nets).filter((it) => it.active === nic)) {
     const virtual = runningAddressesOnNet(context, net).map(({ prefix }) => prefix.address);
-    for (const address of [...virtual, ...portfolio.addresses.map(({ local }) => local)])
+    for (const address of [...virtual, ...nicConfig.addresses.map(({ local }) => local)])
       startAnnouncementBurst(state.announcer, now, { net, nic, address, cause: 'port' });
   }
 }

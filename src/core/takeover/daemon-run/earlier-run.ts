@@ -15,6 +15,7 @@ import {
 export interface SavedNetState {
   /** The active NIC. The key has had this name in the file since the first version. */
   carrier: string;
+  /** The network's `nicConfig`. This key, too, has its name from the first version. */
   portfolio: NicConfig;
   /** The interface failover that was in progress, if any. */
   plan: { from: string; to: string; cause: string } | null;

@@ -23,7 +23,7 @@ type RecordContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'>;
 export function buildRunDirectoryRecord({ env, state, now }: RecordContext): RunDirectoryRecord {
   const nets: Record<string, SavedNetState> = {};
   for (const each of Object.values(state.nets)) {
-    const { net, active, portfolio, refusedRoutes } = each;
+    const { net, active, nicConfig, refusedRoutes } = each;
     const { manual, residents } = each.outcomes;
     const macs = each.mac.originals;
     const change = pendingChange(each);
@@ -32,7 +32,7 @@ export function buildRunDirectoryRecord({ env, state, now }: RecordContext): Run
     const plan = change ? { from: change.from, to: change.to, cause: change.cause } : waiting;
     nets[net] = {
       carrier: active,
-      portfolio,
+      portfolio: nicConfig,
       plan,
       manual,
       ...(Object.values(residents).some((keys) => keys.length > 0) && { residents }),
@@ -63,8 +63,8 @@ export function buildRunDirectoryRecord({ env, state, now }: RecordContext): Run
 /** Returns the keys of the node's own addresses that baton added under this or an earlier configuration. */
 export function listSuppliedAddresses(self: ClusterNode, state: TakeoverContext['state']): string[] {
   const configured = self.nets.flatMap(configuredAddressKeys);
-  const tagged = Object.values(state.nets).flatMap(({ portfolio }) =>
-    portfolio.addresses.filter(({ protocol }) => protocol === BATON_ADDRESS_PROTOCOL).map(addressKey),
+  const tagged = Object.values(state.nets).flatMap(({ nicConfig }) =>
+    nicConfig.addresses.filter(({ protocol }) => protocol === BATON_ADDRESS_PROTOCOL).map(addressKey),
   );
   return [...new Set([...(state.suppliedAddresses ?? []), ...tagged.filter((key) => configured.includes(key))])];
 }

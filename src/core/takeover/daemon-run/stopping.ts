@@ -107,7 +107,7 @@ function failBackToPrimaries(context: TakeoverContext, stopping: DaemonShutdownP
         kind: 'switch',
         to: primary,
         cause: 'stop',
-        portfolio: net.portfolio,
+        nicConfig: net.nicConfig,
         evidence,
         operator: null,
       });

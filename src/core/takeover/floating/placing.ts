@@ -169,7 +169,7 @@ function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found
   if (net === undefined || !isWaitingForHostScripts(net, now) || targetInterfaceFor(context, floating) !== net.active)
     return false;
   const { family, address, prefixLength } = floating.prefix;
-  const inSubnet = net.portfolio.addresses.filter(
+  const inSubnet = net.nicConfig.addresses.filter(
     (own) => family === 4 && own.prefixLength === prefixLength && samePrefix(own.local, address, prefixLength),
   );
   const sharesSubnet = inSubnet.length > 0;
@@ -277,7 +277,7 @@ function stationaryOn(
     return env.host[nic]?.addresses.filter(({ local }) => !findFloatingAddressOn(env, nic, local)) ?? [];
   // FRR 10 derives no connected route from an address with `noprefixroute`. A single address shadows no subnet's route.
   if (isRoutedNet(env.cluster, net) && isSingle(prefix)) return [];
-  return state.nets[net]?.portfolio.addresses ?? [];
+  return state.nets[net]?.nicConfig.addresses ?? [];
 }
 
 function addition(context: TakeoverContext, floating: FloatingAddress, nic: string): KernelNetworkChange | null {

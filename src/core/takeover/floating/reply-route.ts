@@ -45,9 +45,9 @@ function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, p
     const [address = '', length] = destination.split('/');
     return contains(family, address, Number(length));
   };
-  const portfolio = state.nets[net]?.portfolio;
-  if (portfolio?.addresses.some((own) => contains(own.family, own.local, own.prefixLength))) return true;
-  if (Object.values(state.nets).some((each) => each.portfolio.routes.some(covers))) return true;
+  const nicConfig = state.nets[net]?.nicConfig;
+  if (nicConfig?.addresses.some((own) => contains(own.family, own.local, own.prefixLength))) return true;
+  if (Object.values(state.nets).some((each) => each.nicConfig.routes.some(covers))) return true;
   // The subnet route of another package's address leaves with that package, so it does not count.
   return floatingAddressesOfPackage(env.cluster, owner).some(({ prefix: other }) =>
     contains(other.family, other.address, other.prefixLength),

@@ -79,7 +79,7 @@ function reannounceAfterArpIgnore({ env, state, now }: TakeoverContext, nic: str
   for (const own of env.self.nets.filter((x) => primaryAndStandbyNics(x).includes(nic))) {
     const net = state.nets[own.net];
     if (!net || net.active === nic) continue;
-    const addresses = net.portfolio.addresses.filter((x) => x.family === 4);
+    const addresses = net.nicConfig.addresses.filter((x) => x.family === 4);
     for (const { local } of addresses)
       startAnnouncementBurst(state.announcer, now, {
         net: own.net,

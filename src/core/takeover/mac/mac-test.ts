@@ -215,7 +215,7 @@ function sendTest(context: TakeoverContext, { of, nic, mac, net, address }: MacR
  */
 function followTestFrames(context: TakeoverContext, net: string, mac: string): Uint8Array[] {
   const { env, state } = context;
-  const own = (state.nets[net]?.portfolio.addresses ?? []).filter(({ local }) => !isLinkLocal(local));
+  const own = (state.nets[net]?.nicConfig.addresses ?? []).filter(({ local }) => !isLinkLocal(local));
   const requests = probeTargets(context, net).map((target) => {
     if (ipFamily(target) === 6) return neighborSolicitationFrame(mac, linkLocalAddressOfMac(mac), target);
     return arpRequest(mac, ownSenderAddress(env, own, target) ?? unownedSenderAddress(env, target), target);

@@ -1,5 +1,5 @@
 /**
- * Keeps a network's configuration complete on the interface that should have it. A `mend` applies the portfolio again on
+ * Keeps a network's configuration complete on the interface that should have it. A `mend` applies `nicConfig` again on
  * the active interface, whereas a `switch` moves it to another.
  */
 import type { NodeNet } from '../../../config/cluster.js';
@@ -22,7 +22,7 @@ const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
 
 /**
  * Keeps the active interface configured. Each repair that begins a kernel change ends the evaluation. Only an interface
- * that needs no repair is learned from, so that damage never becomes part of the portfolio.
+ * that needs no repair is learned from, so that damage never becomes part of `nicConfig`.
  */
 export function maintainActiveNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, now } = context;
@@ -71,7 +71,7 @@ export function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, n
     kind,
     to: target,
     cause: 'unfinished',
-    portfolio: net.portfolio,
+    nicConfig: net.nicConfig,
     evidence: {},
     operator: null,
   } as const;

@@ -40,10 +40,10 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
     known && !trustsKernel
       ? withCurrentLeases(context, own, withoutFloatingAddresses(context, known.portfolio))
       : found;
-  net.portfolio = withConfiguredAddresses(config, own);
+  net.nicConfig = withConfiguredAddresses(config, own);
   const moved = state.ledger.addresses.map(({ address }) => address);
   probeForAbsentAddresses(context, own, net, [...addressesOfNet(context, own), ...moved]);
-  const addresses = net.portfolio.addresses.map((x) => x.local);
+  const addresses = net.nicConfig.addresses.map((x) => x.local);
   if (known) {
     const cause = known.plan ? 'unfinished' : 'left-by-earlier-run';
     logEvent(context, {

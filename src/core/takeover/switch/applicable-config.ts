@@ -12,19 +12,19 @@ import type { NicConfig } from '../nic-config/nic-config.js';
  */
 const ONLINK = 4;
 
-export function nicConfigApplicableToTarget(portfolio: NicConfig, target: NicObservation): NicConfig {
+export function nicConfigApplicableToTarget(nicConfig: NicConfig, target: NicObservation): NicConfig {
   // A kernel without IPv6 does not have the setting.
   const takesIpv6 = (target.settings['ipv6/conf/{nic}/disable_ipv6'] ?? '1') !== '1';
-  return withoutUnreachableRoutes(takesIpv6 ? portfolio : withoutIpv6(portfolio), target);
+  return withoutUnreachableRoutes(takesIpv6 ? nicConfig : withoutIpv6(nicConfig), target);
 }
 
-function withoutIpv6(portfolio: NicConfig): NicConfig {
+function withoutIpv6(nicConfig: NicConfig): NicConfig {
   return {
-    ...portfolio,
-    addresses: portfolio.addresses.filter((x) => x.family === 4),
-    routes: portfolio.routes.filter((x) => x.family === 4),
-    neighbours: portfolio.neighbours.filter((x) => x.family === 4),
-    groups: portfolio.groups.filter((group) => !group.includes(':')),
+    ...nicConfig,
+    addresses: nicConfig.addresses.filter((x) => x.family === 4),
+    routes: nicConfig.routes.filter((x) => x.family === 4),
+    neighbours: nicConfig.neighbours.filter((x) => x.family === 4),
+    groups: nicConfig.groups.filter((group) => !group.includes(':')),
   };
 }
 
@@ -32,11 +32,11 @@ function withoutIpv6(portfolio: NicConfig): NicConfig {
  * Removes the routes whose gateway is unreachable. The kernel keeps an existing route whose gateway has become
  * unreachable, for example after an address was removed, but it refuses to add such a route (ENETUNREACH).
  */
-function withoutUnreachableRoutes(portfolio: NicConfig, target: NicObservation): NicConfig {
-  const links = [...portfolio.routes, ...target.routes]
+function withoutUnreachableRoutes(nicConfig: NicConfig, target: NicObservation): NicConfig {
+  const links = [...nicConfig.routes, ...target.routes]
     .filter(isOnLinkRoute)
     .map(({ destination }) => destination.split('/'));
-  const near = portfolio.addresses.map(({ local, peer, prefixLength }) => [peer ?? local, prefixLength] as const);
+  const near = nicConfig.addresses.map(({ local, peer, prefixLength }) => [peer ?? local, prefixLength] as const);
   const known = new Map<string, boolean>();
   const isReached = (gateway: string): boolean => {
     let reached = known.get(gateway);
@@ -49,11 +49,11 @@ function withoutUnreachableRoutes(portfolio: NicConfig, target: NicObservation):
     }
     return reached;
   };
-  const routes = portfolio.routes.filter(
+  const routes = nicConfig.routes.filter(
     ({ family, flags, gateway }) =>
       gateway === undefined || (flags & ONLINK) !== 0 || ipFamily(gateway) !== family || isReached(gateway),
   );
-  return routes.length === portfolio.routes.length ? portfolio : { ...portfolio, routes };
+  return routes.length === nicConfig.routes.length ? nicConfig : { ...nicConfig, routes };
 }
 
 function isOnLinkRoute({ gateway, nextHops, nextHopId }: Route): boolean {

@@ -33,7 +33,7 @@ export function detectIfdownOnPrimaryNic(
   const there = new Set(primary?.addresses.map(addressKey));
   const wanted =
     primary && isOnPrimary
-      ? nicConfigApplicableToTarget(net.portfolio, primary).addresses.filter(({ validS }) => validS === undefined)
+      ? nicConfigApplicableToTarget(net.nicConfig, primary).addresses.filter(({ validS }) => validS === undefined)
       : [];
   const lacking = wanted.filter((address) => !there.has(addressKey(address)));
   const haveReturned = lacking.length === 0 && net.hostScripts.strippedAt !== undefined;
@@ -90,9 +90,9 @@ export function planRemovalOfRestoredAddresses(
  * `ifup` waits for duplicate address detection on the primary, which fails because the standby answers for the same address. The
  * plan adds those addresses again without detection.
  */
-export function planReaddWithoutDad({ portfolio }: NetState, { nic, addresses }: NicObservation): KernelChangePlan {
+export function planReaddWithoutDad({ nicConfig }: NetState, { nic, addresses }: NicObservation): KernelChangePlan {
   const plan = new KernelChangePlan();
-  const moved = new Set(portfolio.addresses.map(addressKey));
+  const moved = new Set(nicConfig.addresses.map(addressKey));
   const isChecked = ({ family, flags }: Address): boolean =>
     family === 6 && (flags & (IFA_F_TENTATIVE | IFA_F_NODAD)) === IFA_F_TENTATIVE;
   for (const address of addresses.filter((x) => isChecked(x) && moved.has(addressKey(x)))) {

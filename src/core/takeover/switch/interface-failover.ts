@@ -10,7 +10,7 @@
  * A network is evaluated after every input that may affect it, and each evaluation compares the desired state with the
  * observed state. It then takes one step, the most urgent (`chooseStep`).
  *
- * `own` is this node's configuration of the network, and `net` is its state. The network's `portfolio` is what moves: the
+ * `own` is this node's configuration of the network, and `net` is its state. The network's `nicConfig` is what moves: the
  * addresses, routes and neighbors that were learned from the active interface. `dirty` means that the kernel may have
  * changed since then.
  */
@@ -35,7 +35,7 @@ import { nextNetEvaluationAt } from './skip-evaluation.js';
 
 type NetStep =
   | { do: 'wait' }
-  /** The interface lacks part of the portfolio, because a move to it was interrupted or its hardware was replaced. */
+  /** The interface lacks part of `nicConfig`, because a move to it was interrupted or its hardware was replaced. */
   | { do: 'finish-move'; to: string }
   /** The network should `switch` to a better interface, or `stay`. With `refuse`, it should leave but cannot. */
   | ActiveNicDecision;
@@ -146,8 +146,8 @@ function beginFailover(
   const target = context.env.host[to];
   if (!target) return;
   clearTakeoverAlarm(context, `refused ${net.net}`);
-  const { portfolio } = net;
-  beginNetChange(context, own, net, { kind: 'switch', to: target, cause, portfolio, evidence, operator: null });
+  const { nicConfig } = net;
+  beginNetChange(context, own, net, { kind: 'switch', to: target, cause, nicConfig, evidence, operator: null });
 }
 
 function clearRefusal(context: TakeoverContext, net: NetState): void {

@@ -28,7 +28,7 @@ const HOST_CONFIGURATION_MS: Ms = 2000;
 export function unrecordedRoutesOnPrimaryNic({ env, now }: TakeoverContext, own: NodeNet, net: NetState): Route[] {
   const primary = env.host[own.primary];
   if (primary === undefined || net.active === own.primary) return [];
-  const known = new Set(net.portfolio.routes.map(routeIdentity));
+  const known = new Set(net.nicConfig.routes.map(routeIdentity));
   return readNicConfig(primary, own.primary, now).routes.filter(
     (route) => !known.has(routeIdentity(route)) && (route.nextHops ?? []).every(({ nic }) => nic === own.primary),
   );
@@ -53,10 +53,10 @@ export function isHostConfiguringPrimary(context: TakeoverContext, own: NodeNet,
   const there = new Set(env.host[own.primary]?.addresses.map(addressKey));
   // Wait only if a network script (`ifup`) configures the primary. Waiting for a network daemon would let its IPv6
   // default route merge with the standby's into a multipath route.
-  const isScripted = net.hostScripts.expectsIfup === true && net.portfolio.routes.some(isRouteFromScript);
+  const isScripted = net.hostScripts.expectsIfup === true && net.nicConfig.routes.some(isRouteFromScript);
   const isAppearing =
     net.active !== own.primary &&
-    net.portfolio.addresses.some((x) => (isAddedByBaton(x) || isScripted) && there.has(addressKey(x)));
+    net.nicConfig.addresses.some((x) => (isAddedByBaton(x) || isScripted) && there.has(addressKey(x)));
   if (!isAppearing || isDownByPolling(context.verdict(own.primary))) {
     net.configuredFrom = null;
     return false;
@@ -94,15 +94,15 @@ export function withHostAdditionsFromPrimaryNic(
 ): NicConfig {
   const { env, now } = context;
   const primary = env.host[own.primary];
-  const { portfolio } = net;
-  if (primary === undefined || (late.length === 0 && net.configuredFrom === null)) return portfolio;
+  const { nicConfig } = net;
+  if (primary === undefined || (late.length === 0 && net.configuredFrom === null)) return nicConfig;
   const here = new Set((env.host[net.active]?.routes ?? []).map(canonicalRouteText));
   const isGone = (route: Route): boolean => !here.has(canonicalRouteText(routeOnNic(route, own.primary, net.active)));
-  const known = portfolio.routes.filter((route) => !(isGone(route) && isRouteSuperseded(route, late)));
+  const known = nicConfig.routes.filter((route) => !(isGone(route) && isRouteSuperseded(route, late)));
   const asConfigured = new Map(readNicConfig(primary, own.primary, now).addresses.map((x) => [addressKey(x), x]));
   return {
-    ...portfolio,
-    addresses: portfolio.addresses.map((x) => (isAddedByBaton(x) && asConfigured.get(addressKey(x))) || x),
+    ...nicConfig,
+    addresses: nicConfig.addresses.map((x) => (isAddedByBaton(x) && asConfigured.get(addressKey(x))) || x),
     routes: [...known, ...late],
   };
 }

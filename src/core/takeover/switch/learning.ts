@@ -68,10 +68,10 @@ export function managedAddressKeys(context: TakeoverContext, own: NodeNet): Set<
 }
 
 /** Returns the interface configuration with every address from the configuration file added to it. */
-export function withConfiguredAddresses(portfolio: NicConfig, own: NodeNet): NicConfig {
-  const known = new Set(portfolio.addresses.map(addressKey));
+export function withConfiguredAddresses(nicConfig: NicConfig, own: NodeNet): NicConfig {
+  const known = new Set(nicConfig.addresses.map(addressKey));
   const lacking = own.addresses.map(addressFromPrefix).filter((address) => !known.has(addressKey(address)));
-  return lacking.length === 0 ? portfolio : { ...portfolio, addresses: [...portfolio.addresses, ...lacking] };
+  return lacking.length === 0 ? nicConfig : { ...nicConfig, addresses: [...nicConfig.addresses, ...lacking] };
 }
 
 /**
@@ -98,7 +98,7 @@ export function existingAddressesAndRoutesOnStandby(
   net: NetState,
   standby: NicObservation,
 ): PreexistingNicConfigKeys {
-  return findPreexistingNicConfig(readNet(context, own, net, standby), net.portfolio);
+  return findPreexistingNicConfig(readNet(context, own, net, standby), net.nicConfig);
 }
 
 function readNet(context: TakeoverContext, own: NodeNet, net: NetState, seen: NicObservation): NicConfig {
@@ -107,9 +107,9 @@ function readNet(context: TakeoverContext, own: NodeNet, net: NetState, seen: Ni
   const sharing = netsOfNic(env.self, seen.nic);
   if (sharing.length < 2) return read;
   const otherNets = sharing.flatMap((other) => (other.net === net.net ? [] : (state.nets[other.net] ?? [])));
-  const addresses = new Set(otherNets.flatMap((x) => x.portfolio.addresses.map(addressKey)));
+  const addresses = new Set(otherNets.flatMap((x) => x.nicConfig.addresses.map(addressKey)));
   const keyOf = (route: Route): string => `${route.destination} ${route.table} ${route.metric ?? ''}`;
-  const theirs = otherNets.flatMap((x) => x.portfolio.routes.filter((route) => !isFromRouterAdvertisement(route)));
+  const theirs = otherNets.flatMap((x) => x.nicConfig.routes.filter((route) => !isFromRouterAdvertisement(route)));
   const routes = new Set(theirs.map(keyOf));
   return {
     ...read,
@@ -125,13 +125,13 @@ function readNet(context: TakeoverContext, own: NodeNet, net: NetState, seen: Ni
  */
 export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetState, seen: NicObservation): void {
   const { now } = context;
-  const before = withAgedLifetimes(net.portfolio, now);
+  const before = withAgedLifetimes(net.nicConfig, now);
   const fresh = readNetConfigFromNic(context, own, net, seen);
   // Usually nothing has changed, because the interface was read again only due to a change on another interface or in
   // an irrelevant neighbor entry.
   if (isSameNicConfig(before, fresh)) {
     net.learning.missingSince = {};
-    net.portfolio = { ...before, at: fresh.at };
+    net.nicConfig = { ...before, at: fresh.at };
     if (!isRoutedNet(context.env.cluster, net.net)) logUnmovableItems(context, net, seen);
     return;
   }
@@ -183,8 +183,8 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
     ),
   };
   net.learning.missingSince = missing;
-  const changed = nicConfigFingerprint(net.portfolio) !== nicConfigFingerprint(merged);
-  net.portfolio = merged;
+  const changed = nicConfigFingerprint(net.nicConfig) !== nicConfigFingerprint(merged);
+  net.nicConfig = merged;
   logUnmovableItems(context, net, seen);
   if (changed) {
     recordDecision(
@@ -207,7 +207,7 @@ export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetS
  * left.
  */
 export function learnNextHopsViaOtherNets({ env }: TakeoverContext, own: NodeNet, net: NetState): void {
-  const { routes } = net.portfolio;
+  const { routes } = net.nicConfig;
   if (!routes.some((route) => isShared(route, own.primary))) return;
   const seen = primaryAndStandbyNics(own).flatMap((nic) => {
     const there = env.host[nic]?.routes.filter((route) => isShared(route, nic)) ?? [];
@@ -217,8 +217,8 @@ export function learnNextHopsViaOtherNets({ env }: TakeoverContext, own: NodeNet
     `${routeKey(route)} ${sortedJson(route.nextHops?.filter((hop) => hop.nic === own.primary))}`;
   const known = new Map(seen.map((route) => [keyOf(route), route]));
   const present = routes.map((route) => (isShared(route, own.primary) && known.get(keyOf(route))) || route);
-  net.portfolio = {
-    ...net.portfolio,
+  net.nicConfig = {
+    ...net.nicConfig,
     routes: [...new Map(present.map((route) => [canonicalRouteText(route), route])).values()],
   };
 }

@@ -62,7 +62,7 @@ export function removeRestoredAddresses(
     context,
     own,
     net,
-    { ...request, portfolio: net.portfolio },
+    { ...request, nicConfig: net.nicConfig },
     planRemovalOfRestoredAddresses(context, net, active),
   );
 }
@@ -89,9 +89,9 @@ export function restoreAfterLinkLoss(
     return true;
   }
   net.linkLoss = null;
-  net.portfolio = stillValid(net.portfolio, active);
+  net.nicConfig = stillValid(net.nicConfig, active);
   setUnfinished(net, net.active);
-  const request = { kind: 'mend', to: active, cause: 'lost-with-link', portfolio: net.portfolio } as const;
+  const request = { kind: 'mend', to: active, cause: 'lost-with-link', nicConfig: net.nicConfig } as const;
   if (beginNetChange(context, own, net, { ...request, evidence: {}, operator: null })) return true;
   setUnfinished(net, null);
   return false;
@@ -101,11 +101,11 @@ export function restoreAfterLinkLoss(
  * Returns the configuration without the items that must not be restored: routes that were superseded when the interface
  * was set up again, and learned neighbor entries, which may be stale by now.
  */
-function stillValid(portfolio: NicConfig, { routes }: NicObservation): NicConfig {
+function stillValid(nicConfig: NicConfig, { routes }: NicObservation): NicConfig {
   return {
-    ...portfolio,
-    routes: portfolio.routes.filter((route) => !isRouteSuperseded(route, routes)),
-    neighbours: portfolio.neighbours.filter(({ state }) => (state & NUD_PERMANENT) !== 0),
+    ...nicConfig,
+    routes: nicConfig.routes.filter((route) => !isRouteSuperseded(route, routes)),
+    neighbours: nicConfig.neighbours.filter(({ state }) => (state & NUD_PERMANENT) !== 0),
   };
 }
 

@@ -188,10 +188,10 @@ export function startStandbyMacTestIfNeeded(
   const mac = primaryMac(own, net);
   if (kind !== 'switch' || request.mac !== undefined || !usesMacFollow(context, own.net)) return false;
   if (to.nic === own.primary || mac === undefined || to.mac === mac) return false;
-  const { cause, portfolio, evidence, operator } = request;
+  const { cause, nicConfig, evidence, operator } = request;
   const changes = changesToMoveMac(context, own, net, to.nic);
   net.mac.move = {
-    request: { kind, cause, portfolio, evidence, operator },
+    request: { kind, cause, nicConfig, evidence, operator },
     to: to.nic,
     isMoving: true,
     movedAt: context.now,

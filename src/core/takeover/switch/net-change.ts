@@ -76,15 +76,15 @@ export function planNetChange(
   context: TakeoverContext,
   own: NodeNet,
   to: NicObservation,
-  portfolio: NicConfig,
+  nicConfig: NicConfig,
 ): KernelChangePlan {
   const { env, state, now } = context;
   const net = state.nets[own.net];
   const active = net?.active;
   const mine = primaryAndStandbyNics(own);
-  const taken = net ? withoutRefusedRoutes(portfolio, own, net, to.nic, now) : portfolio;
+  const taken = net ? withoutRefusedRoutes(nicConfig, own, net, to.nic, now) : nicConfig;
   return planAddressMove({
-    portfolio: configForTarget(context, own, taken, to),
+    nicConfig: configForTarget(context, own, taken, to),
     home: own.primary,
     target: to,
     others: otherObservedNics(env, own, to.nic),
@@ -103,7 +103,7 @@ export function planNetChange(
  */
 function ownedResourcesForNet({ state }: TakeoverContext, own: NodeNet): OwnedResources {
   const needed = (nic: string): NicConfig[] =>
-    Object.values(state.nets).flatMap((net) => (net.net !== own.net && net.active === nic ? net.portfolio : []));
+    Object.values(state.nets).flatMap((net) => (net.net !== own.net && net.active === nic ? net.nicConfig : []));
   const { ledger } = state;
   return {
     ...ledger,
@@ -133,7 +133,7 @@ export function beginNetChange(
   const { state, now } = context;
   if (onlyMonitors(context.env) && !net.ownAddresses.areOwed && request.cause !== 'left-by-former-file') return false;
   if (given === undefined && startStandbyMacTestIfNeeded(context, own, net, request)) return true;
-  const plan = given ?? planNetChange(context, own, request.to, request.portfolio);
+  const plan = given ?? planNetChange(context, own, request.to, request.nicConfig);
   if (given === undefined) prependMacSteps(context, own, net, request, plan);
   if (request.kind === 'mend' && plan.steps.length === 0) return false;
   const { kind, cause, operator } = request;
@@ -145,7 +145,7 @@ export function beginNetChange(
   const duplicate = duplicateAddressesOfNet(context, own);
   const all =
     kind === 'switch'
-      ? configForTarget(context, own, request.portfolio, request.to).addresses.map((x) => x.local)
+      ? configForTarget(context, own, request.nicConfig, request.to).addresses.map((x) => x.local)
       : added;
   const addresses = all.filter((local) => !duplicate.includes(local));
   const residents =
@@ -174,7 +174,7 @@ export function beginNetChange(
   forgetMissingItems(net);
   recordSuppliedAddresses(context, own, net, addressesAddedTo(to, steps));
   if (kind === 'switch') {
-    for (const { local } of net.portfolio.addresses) cancelAnnouncements(state.announcer, net.net, local);
+    for (const { local } of net.nicConfig.addresses) cancelAnnouncements(state.announcer, net.net, local);
     const evidence = { ...request.evidence, addresses: change.addresses, steps: steps.length };
     logEvent(context, { event: 'switch-started', net: net.net, from, to, cause, evidence });
     recordDecision(context, net.net, `the addresses move from ${from} to ${to}`, cause, evidence);

@@ -87,7 +87,7 @@ function linkSwitch(
   const target = env.host[to];
   if (reason !== null || !target) return refusal(`${to} ${reason ?? 'is missing'}`);
   if (request.dryRun) {
-    const { steps } = planNetChange(context, own, target, net.portfolio);
+    const { steps } = planNetChange(context, own, target, net.nicConfig);
     return {
       ok: true,
       text: `network ${net.net} would move from ${net.active} to ${to} in ${steps.length} steps`,
@@ -103,7 +103,7 @@ function linkSwitch(
     kind: 'switch',
     to: target,
     cause: 'operator',
-    portfolio: net.portfolio,
+    nicConfig: net.nicConfig,
     evidence,
     operator: id,
   });

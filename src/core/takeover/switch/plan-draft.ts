@@ -10,8 +10,8 @@ import type { NicConfig } from '../nic-config/nic-config.js';
 
 export interface AddressMovePlanInput {
   /** The interface configuration to apply, with address and route lifetimes as of now. */
-  portfolio: NicConfig;
-  /** The primary interface. The routes and labels in `portfolio` are written as they would be on this interface. */
+  nicConfig: NicConfig;
+  /** The primary interface. The routes and labels in `nicConfig` are written as they would be on this interface. */
   home: string;
   target: NicObservation;
   /** The network's other interfaces on this node that currently exist. */

@@ -85,7 +85,7 @@ interface RouteMove {
 }
 
 function routeMoves(
-  { portfolio, home, target, others, expectsIfup }: AddressMovePlanInput,
+  { nicConfig, home, target, others, expectsIfup }: AddressMovePlanInput,
   family: 4 | 6,
 ): RouteMove[] {
   const here = new Set(target.routes.map(canonicalRouteText));
@@ -97,7 +97,7 @@ function routeMoves(
       olds.set(text, [...(olds.get(text) ?? []), route]);
     }
   }
-  const moving = portfolio.routes.filter((route) => route.family === family && !isFromRouterAdvertisement(route));
+  const moving = nicConfig.routes.filter((route) => route.family === family && !isFromRouterAdvertisement(route));
   return gatewaysLast(moving).map((route) => {
     const want = routeOnNic(route, home, target.nic);
     const text = canonicalRouteText(want);
@@ -152,12 +152,12 @@ function hasUniqueKey(route: Route, input: AddressMovePlanInput): boolean {
  */
 export function planAdvertisedRouteCopies(
   plan: KernelChangePlan,
-  { portfolio, home, target, others, ledger }: AddressMovePlanInput,
+  { nicConfig, home, target, others, ledger }: AddressMovePlanInput,
 ): () => void {
   const there = new Set(
     readAdvertisedRoutes(target, home).map(({ destination, gateway }) => `${destination} ${gateway}`),
   );
-  for (const route of portfolio.routes) {
+  for (const route of nicConfig.routes) {
     if (target.nic === home || !isFromRouterAdvertisement(route) || there.has(`${route.destination} ${route.gateway}`))
       continue;
     const copy = routeForNic(route, home, target.nic);

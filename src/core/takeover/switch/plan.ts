@@ -45,8 +45,8 @@ export function planAddressMove(input: AddressMovePlanInput): KernelChangePlan {
   return plan;
 }
 
-function copyNeighbors(plan: KernelChangePlan, { portfolio, target }: AddressMovePlanInput): void {
-  for (const neighbour of portfolio.neighbours) {
+function copyNeighbors(plan: KernelChangePlan, { nicConfig, target }: AddressMovePlanInput): void {
+  for (const neighbour of nicConfig.neighbours) {
     const known = target.neighbours.find((x) => neighborKey(x) === neighborKey(neighbour));
     const fits = known?.mac === neighbour.mac && (known.state & NUD_PERMANENT) === (neighbour.state & NUD_PERMANENT);
     if (fits) continue;
@@ -80,7 +80,7 @@ function inCreationOrder(addresses: readonly Address[]): Address[] {
 function addAddresses(plan: KernelChangePlan, input: AddressMovePlanInput): void {
   const { nic } = input.target;
   const duplicate = findDuplicateAddresses([input.target, ...input.others]);
-  for (const address of inCreationOrder(input.portfolio.addresses)) {
+  for (const address of inCreationOrder(input.nicConfig.addresses)) {
     const wanted = wantedAddress(address, input);
     const found = input.target.addresses.find((x) => addressKey(x) === addressKey(wanted));
     const dead = found !== undefined && hasFailedDad(found);
@@ -94,9 +94,9 @@ function addAddresses(plan: KernelChangePlan, input: AddressMovePlanInput): void
   }
 }
 
-function joinGroups(plan: KernelChangePlan, { portfolio, target }: AddressMovePlanInput): void {
+function joinGroups(plan: KernelChangePlan, { nicConfig, target }: AddressMovePlanInput): void {
   const { nic } = target;
-  for (const group of portfolio.groups) {
+  for (const group of nicConfig.groups) {
     if (target.groups.includes(group)) continue;
     plan.push({ do: 'join-group', nic, group }, { do: 'leave-group', nic, group });
   }
@@ -106,8 +106,8 @@ function joinGroups(plan: KernelChangePlan, { portfolio, target }: AddressMovePl
  * Adds the steps that remove the addresses from the other interfaces, newest first. Deleting a primary IPv4 address
  * also deletes its secondaries, so they must be removed before it.
  */
-function removeOldAddresses(plan: KernelChangePlan, { portfolio, others }: AddressMovePlanInput): void {
-  const moved = new Set(portfolio.addresses.map(addressKey));
+function removeOldAddresses(plan: KernelChangePlan, { nicConfig, others }: AddressMovePlanInput): void {
+  const moved = new Set(nicConfig.addresses.map(addressKey));
   for (const { nic, addresses } of others) {
     const toRemove = inCreationOrder(addresses.filter((x) => moved.has(addressKey(x)))).reverse();
     for (const address of noPrefixRouteFirst(toRemove)) {
@@ -123,18 +123,18 @@ function removeOldAddresses(plan: KernelChangePlan, { portfolio, others }: Addre
 /** Adds the steps that remove the IPv6 prefix routes that the kernel may have kept on the other interfaces. */
 function removeOldPrefixRoutes(
   plan: KernelChangePlan,
-  { portfolio, others, virtualIps = [] }: AddressMovePlanInput,
+  { nicConfig, others, virtualIps = [] }: AddressMovePlanInput,
 ): void {
   const sharesPrefix = (own: Address): boolean =>
     virtualIps.some(
       ({ family, address: local, prefixLength }) => family === 6 && isInSamePrefix(own, { local, prefixLength }),
     );
-  const leaving = portfolio.addresses.filter(
+  const leaving = nicConfig.addresses.filter(
     (own) => own.family === 6 && (own.validS !== undefined || sharesPrefix(own)),
   );
   if (leaving.length === 0) return;
   const moving = new Set([
-    ...portfolio.addresses.map(({ local }) => local),
+    ...nicConfig.addresses.map(({ local }) => local),
     ...virtualIps.map(({ address }) => address),
   ]);
   for (const observed of others) {
@@ -149,9 +149,9 @@ function removeOldPrefixRoutes(
  * Adds the steps that remove the addresses from interfaces that have disappeared. A renamed interface would still
  * answer for them under its new name. If the interface was really removed, these steps find nothing.
  */
-function removeFromMissingNics(plan: KernelChangePlan, { portfolio, home, gone }: AddressMovePlanInput): void {
+function removeFromMissingNics(plan: KernelChangePlan, { nicConfig, home, gone }: AddressMovePlanInput): void {
   for (const nic of gone) {
-    for (const each of inCreationOrder(portfolio.addresses).reverse()) {
+    for (const each of inCreationOrder(nicConfig.addresses).reverse()) {
       const step: KernelNetworkChange = { do: 'delete-address', nic, address: addressOnNic(each, home, nic) };
       plan.push(step, step);
     }
@@ -175,8 +175,8 @@ function noPrefixRouteFirst(toRemove: Address[]): Address[] {
  * Adds the steps that remove the network's permanent neighbor entries, and the copies that baton made, from its other
  * interfaces.
  */
-function removeOldNeighbors(plan: KernelChangePlan, { portfolio, others, ledger }: AddressMovePlanInput): void {
-  const permanent = new Set(portfolio.neighbours.filter((x) => x.state & NUD_PERMANENT).map(neighborKey));
+function removeOldNeighbors(plan: KernelChangePlan, { nicConfig, others, ledger }: AddressMovePlanInput): void {
+  const permanent = new Set(nicConfig.neighbours.filter((x) => x.state & NUD_PERMANENT).map(neighborKey));
   for (const { nic, neighbours } of others) {
     const copied = new Set(ledger.neighbours.filter((x) => x.nic === nic).map((x) => neighborKey(x.neighbour)));
     for (const neighbour of neighbours) {
@@ -200,9 +200,9 @@ function leaveGroups(plan: KernelChangePlan, { others, ledger }: AddressMovePlan
  * Changing the flags afterward does not start duplicate address detection.
  */
 function restoreFlagsOnPrimary(plan: KernelChangePlan, input: AddressMovePlanInput): void {
-  const { portfolio, home, target } = input;
+  const { nicConfig, home, target } = input;
   if (target.nic !== home) return;
-  for (const address of portfolio.addresses) {
+  for (const address of nicConfig.addresses) {
     if (address.family === 4 || address.flags & IFA_F_NODAD) continue;
     const found = target.addresses.find((x) => addressKey(x) === addressKey(address));
     if (found && !(found.flags & IFA_F_NODAD) && !(found.flags & IFA_F_DADFAILED)) continue;

@@ -57,16 +57,16 @@ export function routesRefusedOn({ refusedRoutes }: NetState, on: string): Refuse
 
 /** Returns the configuration without the routes that are currently marked as refused on the interface `to`. */
 export function withoutRefusedRoutes(
-  portfolio: NicConfig,
+  nicConfig: NicConfig,
   own: NodeNet,
   net: NetState,
   to: string,
   now: Ms,
 ): NicConfig {
   const refused = routesRefusedOn(net, to).flatMap(({ route, until }) => (until > now ? route : []));
-  if (refused.length === 0) return portfolio;
-  const routes = portfolio.routes.filter((x) => !refused.includes(canonicalRouteText(routeForNic(x, own.primary, to))));
-  return { ...portfolio, routes };
+  if (refused.length === 0) return nicConfig;
+  const routes = nicConfig.routes.filter((x) => !refused.includes(canonicalRouteText(routeForNic(x, own.primary, to))));
+  return { ...nicConfig, routes };
 }
 
 /**
@@ -82,7 +82,7 @@ export function pruneRefusedRoutes(
   plannedAt: Ms,
 ): void {
   net.refusedRoutes = routesRefusedOn(net, to).filter(({ until }) => until > plannedAt);
-  forgetUnwanted(own, net, net.portfolio, to);
+  forgetUnwanted(own, net, net.nicConfig, to);
   const key = `switch-failed ${net.net}`;
   const lacking = routesRefusedOn(net, to).map(({ destination, why }) => ({ destination, why }));
   if (lacking.length === 0) clearTakeoverAlarm(context, key);

@@ -31,7 +31,7 @@ export function removeFormerOwnAddresses(
   if (state.suppliedAddresses === undefined) return false;
   const configured = env.self.nets.flatMap(configuredAddressKeys);
   const former = state.suppliedAddresses.filter((key) => !configured.includes(key));
-  const recorded = net.portfolio.addresses.filter((address) => former.includes(addressKey(address)));
+  const recorded = net.nicConfig.addresses.filter((address) => former.includes(addressKey(address)));
   if (recorded.length === 0) return false;
   // The kernel drops an interface's routes with its last address, so the new addresses must be there first.
   const present = active.addresses.map(addressKey);
@@ -41,7 +41,7 @@ export function removeFormerOwnAddresses(
   if (leaving.length === 0) {
     const isGone = (address: Address): boolean =>
       keys.includes(addressKey(address)) && !present.includes(addressKey(address));
-    net.portfolio = { ...net.portfolio, addresses: net.portfolio.addresses.filter((address) => !isGone(address)) };
+    net.nicConfig = { ...net.nicConfig, addresses: net.nicConfig.addresses.filter((address) => !isGone(address)) };
     state.suppliedAddresses = state.suppliedAddresses.filter((key) => !recorded.map(addressKey).includes(key));
     if (state.suppliedAddresses.length === 0) delete state.suppliedAddresses;
     return false;
@@ -83,7 +83,7 @@ function removeSuppliedAddresses(
   const plan = new KernelChangePlan();
   for (const address of leaving) plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });
   const request = { kind: 'mend', to: active, cause, evidence: {}, operator: null } as const;
-  return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
+  return beginNetChange(context, own, net, { ...request, nicConfig: net.nicConfig }, plan);
 }
 
 function isTagged({ protocol }: Address): boolean {

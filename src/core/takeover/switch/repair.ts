@@ -105,13 +105,13 @@ export function repairNicConfigIfNeeded(
   const supplied = found.missing.filter(
     (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
   );
-  if (!onlyMonitors(context.env)) net.portfolio = withTaggedAddresses(known, supplied);
+  if (!onlyMonitors(context.env)) net.nicConfig = withTaggedAddresses(known, supplied);
   const cause = causeOf(found, net);
   const request = {
     kind: 'mend',
     to: active,
     cause,
-    portfolio: withTaggedAddresses(wanted, supplied),
+    nicConfig: withTaggedAddresses(wanted, supplied),
     evidence: {},
     operator: null,
   } as const;
@@ -138,7 +138,7 @@ function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, 
   if (context.now < net.outcomes.retryAt) return false;
   const plan = planReaddWithoutDad(net, context.env.host[own.primary]!);
   const request = { kind: 'mend', to: active, cause: 'configured-late', evidence: {}, operator: null } as const;
-  return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
+  return beginNetChange(context, own, net, { ...request, nicConfig: net.nicConfig }, plan);
 }
 
 /**
@@ -215,14 +215,14 @@ function countInterference(context: TakeoverContext, net: NetState, what: string
 function configToRestore(context: TakeoverContext, own: NodeNet, known: NicConfig, active: NicObservation): NicConfig {
   const owned = managedAddressKeys(context, own);
   const there = new Set(active.addresses.map(addressKey));
-  const portfolio = configForTarget(context, own, known, active);
-  const given = portfolio.addresses.filter((x) => !owned.has(addressKey(x)) && !there.has(addressKey(x)));
-  if (given.length === 0) return portfolio;
+  const nicConfig = configForTarget(context, own, known, active);
+  const given = nicConfig.addresses.filter((x) => !owned.has(addressKey(x)) && !there.has(addressKey(x)));
+  if (given.length === 0) return nicConfig;
   const gone = new Set(given.map((x) => x.local));
   return {
-    ...portfolio,
-    addresses: portfolio.addresses.filter((x) => !given.includes(x)),
-    routes: portfolio.routes.filter((x) => x.preferredSource === undefined || !gone.has(x.preferredSource)),
+    ...nicConfig,
+    addresses: nicConfig.addresses.filter((x) => !given.includes(x)),
+    routes: nicConfig.routes.filter((x) => x.preferredSource === undefined || !gone.has(x.preferredSource)),
   };
 }
 

@@ -35,7 +35,7 @@ export interface NetState {
   /** The interface that has, or should have, the network's addresses and routes. */
   active: string;
   /** Those addresses and routes. */
-  portfolio: NicConfig;
+  nicConfig: NicConfig;
   /** Whether something has changed that has not been evaluated yet. */
   dirty: boolean;
   /** The result of the last evaluation (`interface-failover.ts`). */
@@ -161,7 +161,7 @@ export function initialNetState(net: string, active: string, now: Ms): NetState 
   return {
     net,
     active,
-    portfolio: emptyNicConfig(now),
+    nicConfig: emptyNicConfig(now),
     dirty: true,
     evaluation: { health: '', reason: '', wasUp: false, refused: null, unsuitable: null, lookAt: null },
     progress: { phase: { is: 'idle' }, unfinished: null },
@@ -197,7 +197,7 @@ export interface NetChangeRequest {
   kind: PendingNetChange['kind'];
   to: NicObservation;
   cause: Cause;
-  portfolio: NicConfig;
+  nicConfig: NicConfig;
   evidence: Record<string, unknown>;
   operator: number | null;
   /**

@@ -67,7 +67,7 @@ describe('floating addresses during an interface failover', () => {
     const bench = running();
     bench.observe();
     const net = bench.state.nets['public']!;
-    expect(net.portfolio.addresses.map(({ local }) => local).sort()).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
+    expect(net.nicConfig.addresses.map(({ local }) => local).sort()).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
     expect(net.evaluation.unsuitable).toBeNull();
   });
 });

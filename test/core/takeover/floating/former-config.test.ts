@@ -69,7 +69,7 @@ describe('G1, N7: floating addresses that were removed from the configuration', 
       expect(bench.orders.at(-1)).toBe(`gate ${OTHER}`);
       bench.pass(5000);
       expect(addresses(bench).sort()).toEqual([...OWN, OTHER].sort());
-      const own = bench.state.nets['public']!.portfolio.addresses.map(({ local }) => local);
+      const own = bench.state.nets['public']!.nicConfig.addresses.map(({ local }) => local);
       expect(own.sort()).toEqual([...OWN].sort());
       expect(bench.events('mended')).toEqual(['mended left-by-former-file']);
     },

@@ -29,13 +29,13 @@ const HOME = 'eth0';
 
 function plan(
   kernel: ModelKernel,
-  portfolio: NicConfig,
+  nicConfig: NicConfig,
   target: string,
   ledger: OwnedResources = emptyOwnedResources(),
 ): KernelChangePlan {
   const seen = kernel.observeAll();
   return planAddressMove({
-    portfolio,
+    nicConfig,
     home: HOME,
     target: seen[target]!,
     others: ['eth0', 'eth1'].filter((nic) => nic !== target).flatMap((nic) => seen[nic] ?? []),
@@ -97,10 +97,10 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const before = kernel.copy();
-        for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
-        const wanted = portfolio.addresses.map(addressKey);
+        for (const step of plan(kernel, nicConfig, 'eth1').steps) kernel.apply(step);
+        const wanted = nicConfig.addresses.map(addressKey);
         expect(locals(kernel, 'eth0').filter((key) => wanted.includes(key))).toEqual([]);
         expect(locals(kernel, 'eth1')).toEqual(expect.arrayContaining(wanted));
         expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(before)));
@@ -118,10 +118,10 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const before = movableRoutes(kernel);
         const shared = keys(kernel, 'mgmt0');
-        for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
+        for (const step of plan(kernel, nicConfig, 'eth1').steps) kernel.apply(step);
         for (const [key, lines] of Object.entries(movableRoutes(kernel))) {
           if (!shared.includes(key)) expect(lines).toEqual(before[key]);
         }
@@ -134,9 +134,9 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
-        for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
-        expect(plan(kernel, portfolio, 'eth1').steps).toEqual([]);
+        const nicConfig = read(kernel);
+        for (const step of plan(kernel, nicConfig, 'eth1').steps) kernel.apply(step);
+        expect(plan(kernel, nicConfig, 'eth1').steps).toEqual([]);
       }),
       { numRuns: 150 },
     );
@@ -146,12 +146,12 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const whole = kernel.copy();
-        const { steps } = plan(kernel, portfolio, 'eth1');
+        const { steps } = plan(kernel, nicConfig, 'eth1');
         for (const step of steps) whole.apply(step);
         for (const step of steps.slice(0, stop % (steps.length + 1))) kernel.apply(step);
-        for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
+        for (const step of plan(kernel, nicConfig, 'eth1').steps) kernel.apply(step);
         expect(comparableState(kernel)).toEqual(comparableState(whole));
         expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(whole)));
       }),
@@ -163,13 +163,13 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const before = kernel.copy();
-        const { steps } = plan(kernel, portfolio, 'eth1');
+        const { steps } = plan(kernel, nicConfig, 'eth1');
         const done = steps.slice(0, stop % (steps.length + 1));
         for (const step of done) kernel.apply(step);
         const ledger = ownedResourcesAfterSteps(emptyOwnedResources(), steps, [HOME]);
-        for (const step of plan(kernel, portfolio, HOME, ledger).steps) kernel.apply(step);
+        for (const step of plan(kernel, nicConfig, HOME, ledger).steps) kernel.apply(step);
         expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(before)));
         expect(locals(kernel, 'eth0').sort()).toEqual(locals(before, 'eth0').sort());
         expect(locals(kernel, 'eth1')).toEqual(locals(before, 'eth1'));
@@ -183,12 +183,12 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const before = kernel.copy();
-        const { steps } = plan(kernel, portfolio, 'eth1');
+        const { steps } = plan(kernel, nicConfig, 'eth1');
         for (const step of steps) kernel.apply(step);
         const ledger = ownedResourcesAfterSteps(emptyOwnedResources(), steps, [HOME]);
-        for (const step of plan(kernel, portfolio, HOME, ledger).steps) kernel.apply(step);
+        for (const step of plan(kernel, nicConfig, HOME, ledger).steps) kernel.apply(step);
         expect(comparableState(kernel)).toEqual(comparableState(before));
       }),
       { numRuns: 150 },
@@ -199,9 +199,9 @@ describe('an interface failover plan on the model kernel', () => {
     fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
-        const portfolio = read(kernel);
+        const nicConfig = read(kernel);
         const before = kernel.copy();
-        const { steps, undo } = plan(kernel, portfolio, 'eth1');
+        const { steps, undo } = plan(kernel, nicConfig, 'eth1');
         const count = stop % (steps.length + 1);
         for (const step of steps.slice(0, count)) kernel.apply(step);
         for (const step of undo.slice(0, count).reverse()) kernel.apply(step);

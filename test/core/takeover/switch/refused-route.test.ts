@@ -129,7 +129,7 @@ describe('a route that the kernel refuses', () => {
     const bench = refusing();
     bench.carrier('eth0', false);
     bench.pass(10_000);
-    const route = bench.state.nets['public']!.portfolio.routes.find(({ metric }) => metric === 100)!;
+    const route = bench.state.nets['public']!.nicConfig.routes.find(({ metric }) => metric === 100)!;
     bench.kernel.apply({ do: 'append-route', route: { ...route, nic: 'eth1' } });
     bench.observe();
     bench.pass(61_000);
