@@ -106,14 +106,14 @@ test.each([
   (_, reach, term, silentMs) => {
     const document = makeClusterState(makeVersion(1, 1), {}, ['alpha', 'beta', '@arbiter']);
     const arbiterOf = (sinceMs: number): boolean => {
-      const stand = new MembershipBench({
+      const bench = new MembershipBench({
         mode: 'a2',
         record: { term, votedFor: term === 1 ? voter('alpha') : null, document },
       });
       const record = { storageId: 'f'.repeat(32), term, votedFor: null, document, beat: 1 };
       const seen = { record, stamp: { created: '1', modified: '1' }, since: 1000 };
-      Object.assign(stand.state.arbiter!, { reach, seen, answeredAt: 1000 + sinceMs });
-      return wouldArbiterGrantVote({ env: stand.env, state: stand.state, now: 1000 + sinceMs });
+      Object.assign(bench.state.arbiter!, { reach, seen, answeredAt: 1000 + sinceMs });
+      return wouldArbiterGrantVote({ env: bench.env, state: bench.state, now: 1000 + sinceMs });
     };
     expect(arbiterOf(silentMs - 1)).toBe(false);
     expect(arbiterOf(silentMs)).toBe(true);

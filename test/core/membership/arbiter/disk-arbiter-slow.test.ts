@@ -276,17 +276,17 @@ describe('damaged blocks on the arbiter disk', () => {
 
   /** Returns the requests that alpha sends to the disk after it has read these blocks. */
   function asksAfter(blocks: ArbiterDiskReadResult['blocks'], voters = ['alpha', 'beta', '@arbiter']): string[] {
-    const stand = new MembershipBench({
+    const bench = new MembershipBench({
       mode: 'd2',
       record: { document: makeClusterState(makeVersion(0, 0), {}, voters) },
     });
-    stand.wakeUntil(stand.now + 5);
-    while (stand.asked.at(-1)?.request.ask !== 'look') stand.wakeUntil(stand.now + 100);
+    bench.wakeUntil(bench.now + 5);
+    while (bench.asked.at(-1)?.request.ask !== 'look') bench.wakeUntil(bench.now + 100);
     const isBlank = Object.values(blocks).every((one) => one === null);
-    stand.answerArbiter({ outcome: 'blocks', storageId: STORAGE, blocks, document: isBlank ? null : document });
-    const before = stand.asked.length;
-    stand.wakeUntil(stand.now + 100);
-    return stand.asked.slice(before - 1).map(({ request }) => request.ask);
+    bench.answerArbiter({ outcome: 'blocks', storageId: STORAGE, blocks, document: isBlank ? null : document });
+    const before = bench.asked.length;
+    bench.wakeUntil(bench.now + 100);
+    return bench.asked.slice(before - 1).map(({ request }) => request.ask);
   }
 
   it.each<[string, ArbiterDiskReadResult['blocks'], boolean]>([

@@ -10,158 +10,158 @@ import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } fr
 
 describe('persistence', () => {
   test('P1: no message is sent before the state that it depends on is on disk', () => {
-    const stand = new MembershipBench();
-    stand.syncs = false;
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    expect(stand.state.record).toMatchObject({ term: 1, votedFor: voter('beta') });
-    expect(stand.messages('beta', 'reply')).toEqual([]);
-    stand.sync();
-    expect(stand.last('beta', 'reply')).toMatchObject({ yes: true, term: 1 });
+    const bench = new MembershipBench();
+    bench.syncs = false;
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(bench.state.record).toMatchObject({ term: 1, votedFor: voter('beta') });
+    expect(bench.messages('beta', 'reply')).toEqual([]);
+    bench.sync();
+    expect(bench.last('beta', 'reply')).toMatchObject({ yes: true, term: 1 });
   });
 
   test('P1: when a disk write fails, the node raises an alarm, retries every second, and sends nothing until it succeeds', () => {
-    const stand = new MembershipBench();
-    stand.syncs = false;
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    const { id } = stand.state.storing.at(-1)!;
-    stand.handleInput({ kind: 'persisted', id, failed: { code: 'ENOSPC', text: 'No space left on device' } });
-    expect(Object.keys(stand.state.alarms)).toContain('state-not-stored');
-    stand.wakeUntil(2999);
-    expect(stand.state.storing).toEqual([]);
-    stand.wakeUntil(3000);
-    expect(stand.state.storing).toHaveLength(1);
-    expect(stand.sentMessages).toEqual([]);
-    stand.sync();
-    expect(Object.keys(stand.state.alarms)).not.toContain('state-not-stored');
-    expect(stand.last('beta', 'reply').yes).toBe(true);
+    const bench = new MembershipBench();
+    bench.syncs = false;
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    const { id } = bench.state.storing.at(-1)!;
+    bench.handleInput({ kind: 'persisted', id, failed: { code: 'ENOSPC', text: 'No space left on device' } });
+    expect(Object.keys(bench.state.alarms)).toContain('state-not-stored');
+    bench.wakeUntil(2999);
+    expect(bench.state.storing).toEqual([]);
+    bench.wakeUntil(3000);
+    expect(bench.state.storing).toHaveLength(1);
+    expect(bench.sentMessages).toEqual([]);
+    bench.sync();
+    expect(Object.keys(bench.state.alarms)).not.toContain('state-not-stored');
+    expect(bench.last('beta', 'reply').yes).toBe(true);
   });
 
   test('P1: a coordinator whose disk writes fail stays silent between retries too, and so loses its role', () => {
     const calm = { heartbeatMs: 1000, nodeTimeoutMs: 10_000 };
     const change = (cluster: Cluster): Cluster => ({ ...cluster, timing: { ...cluster.timing, ...calm } });
-    const stand = new MembershipBench({ change });
-    stand.wakeUntil(5000);
-    stand
+    const bench = new MembershipBench({ change });
+    bench.wakeUntil(5000);
+    bench
       .receiveVoteReply('beta', { pre: true, term: 0 })
       .receiveVoteReply('beta')
       .receiveAnswer('beta', 1, makeVersion(1, 1));
-    stand.syncs = false;
+    bench.syncs = false;
     const placements = { web: { node: 'beta', state: 'run' } } as const;
-    member.proposeStateChange(stand.env, stand.state, stand.now, { placements }, 'operator', []);
-    while (stand.now < 30_000 && stand.role === 'coordinator') {
-      stand.wakeUntil(stand.now + 50).receiveAnswer('beta', stand.now, makeVersion(1, 1));
-      const id = stand.state.storing.at(-1)?.id;
-      if (id !== undefined) stand.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'Read-only' } });
+    member.proposeStateChange(bench.env, bench.state, bench.now, { placements }, 'operator', []);
+    while (bench.now < 30_000 && bench.role === 'coordinator') {
+      bench.wakeUntil(bench.now + 50).receiveAnswer('beta', bench.now, makeVersion(1, 1));
+      const id = bench.state.storing.at(-1)?.id;
+      if (id !== undefined) bench.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'Read-only' } });
     }
-    expect(stand.role).toBe('follower');
+    expect(bench.role).toBe('follower');
   });
 
   test('P1: the heartbeat header reflects only state that is on disk', () => {
-    const stand = new MembershipBench();
-    const before = stand.health.words;
-    stand.syncs = false;
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    expect(stand.health.words).toEqual(before);
-    stand.sync();
-    expect(stand.health.words).not.toEqual(before);
+    const bench = new MembershipBench();
+    const before = bench.health.words;
+    bench.syncs = false;
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(bench.health.words).toEqual(before);
+    bench.sync();
+    expect(bench.health.words).not.toEqual(before);
   });
 
   test.each([
     ['no record', { record: null }, 'no-record'],
     ['a damaged record', { record: null, damaged: true }, 'record-damaged'],
   ])('P2: a node with %s starts as a new voter with empty state', (_, options, cause) => {
-    const stand = new MembershipBench(options);
-    expect(stand.state.record).toMatchObject({ term: 0, votedFor: null, document: null });
-    expect(stand.state.record.storageId).toMatch(/^[0-9a-f]{32}$/);
-    expect(stand.state.record.storageId).not.toBe(STORAGE_IDS['alpha']);
-    expect(stand.journal.find(({ event }) => event === 'state-lost')?.cause).toBe(cause);
+    const bench = new MembershipBench(options);
+    expect(bench.state.record).toMatchObject({ term: 0, votedFor: null, document: null });
+    expect(bench.state.record.storageId).toMatch(/^[0-9a-f]{32}$/);
+    expect(bench.state.record.storageId).not.toBe(STORAGE_IDS['alpha']);
+    expect(bench.journal.find(({ event }) => event === 'state-lost')?.cause).toBe(cause);
   });
 
   test('P2: a node with empty state neither votes nor campaigns, but accepts the cluster state from a coordinator', () => {
-    const stand = new MembershipBench({ record: null });
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(5, 5));
-    stand.wakeUntil(6000);
-    expect(stand.messages('beta', 'reply')).toEqual([]);
-    expect(stand.role).toBe('follower');
-    stand.receiveAppend('beta', 3, 1, makeClusterState(makeVersion(3, 1), {}, ['beta', 'gamma']));
-    expect(stand.last('beta', 'answer')).toMatchObject({ version: makeVersion(3, 1) });
-    expect(stand.state.record.document?.version).toEqual(makeVersion(3, 1));
+    const bench = new MembershipBench({ record: null });
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(5, 5));
+    bench.wakeUntil(6000);
+    expect(bench.messages('beta', 'reply')).toEqual([]);
+    expect(bench.role).toBe('follower');
+    bench.receiveAppend('beta', 3, 1, makeClusterState(makeVersion(3, 1), {}, ['beta', 'gamma']));
+    expect(bench.last('beta', 'answer')).toMatchObject({ version: makeVersion(3, 1) });
+    expect(bench.state.record.document?.version).toEqual(makeVersion(3, 1));
   });
 });
 
 describe('election', () => {
   test('E1: a node adopts a higher term from any message and clears its vote', () => {
-    const stand = new MembershipBench({ record: { term: 1, votedFor: voter('beta') } });
-    stand.receiveAppend('gamma', 4, 1);
-    expect(stand.state.record).toMatchObject({ term: 4, votedFor: null });
+    const bench = new MembershipBench({ record: { term: 1, votedFor: voter('beta') } });
+    bench.receiveAppend('gamma', 4, 1);
+    expect(bench.state.record).toMatchObject({ term: 4, votedFor: null });
   });
 
   test("E1: a pre-vote request with a higher term does not change the node's term", () => {
-    const stand = new MembershipBench();
-    stand.setTime(2000).receiveVoteRequest('beta', 9, makeVersion(0, 0), true);
-    expect(stand.state.record.term).toBe(0);
-    expect(stand.last('beta', 'reply')).toMatchObject({ pre: true, yes: true, term: 0 });
+    const bench = new MembershipBench();
+    bench.setTime(2000).receiveVoteRequest('beta', 9, makeVersion(0, 0), true);
+    expect(bench.state.record.term).toBe(0);
+    expect(bench.last('beta', 'reply')).toMatchObject({ pre: true, yes: true, term: 0 });
   });
 
   test('E1: a node replies to an append from an older coordinator with the current term', () => {
-    const stand = new MembershipBench({ record: { term: 5 } });
-    stand.receiveAppend('beta', 4, 1);
-    expect(stand.last('beta', 'reply')).toMatchObject({ yes: false, term: 5 });
-    expect(stand.messages('beta', 'answer')).toEqual([]);
+    const bench = new MembershipBench({ record: { term: 5 } });
+    bench.receiveAppend('beta', 4, 1);
+    expect(bench.last('beta', 'reply')).toMatchObject({ yes: false, term: 5 });
+    expect(bench.messages('beta', 'answer')).toEqual([]);
   });
 
   test('E2: a node campaigns when its election timer expires, even if its cluster state does not list it as a voter', () => {
-    const stand = new MembershipBench({
+    const bench = new MembershipBench({
       record: { document: makeClusterState(makeVersion(2, 3), {}, ['beta', 'gamma']), term: 2 },
     });
-    stand.wakeUntil(1700);
-    expect(stand.last('beta', 'ask')).toMatchObject({ pre: true, term: 3, version: makeVersion(2, 3) });
+    bench.wakeUntil(1700);
+    expect(bench.last('beta', 'ask')).toMatchObject({ pre: true, term: 3, version: makeVersion(2, 3) });
   });
 
   test('E3: the election timer expires 1 to 1.5 times the no-vote period after the last message from a coordinator', () => {
     for (const random of [0, 0.999]) {
-      const stand = new MembershipBench({ random });
-      stand.setTime(5000).receiveAppend('beta', 1, 1);
-      expect(stand.state.electAt).toBeCloseTo(5000 + 400 * (1 + 0.5 * random), 5);
+      const bench = new MembershipBench({ random });
+      bench.setTime(5000).receiveAppend('beta', 1, 1);
+      expect(bench.state.electAt).toBeCloseTo(5000 + 400 * (1 + 0.5 * random), 5);
     }
   });
 
   test('E3: failed election attempts back off up to nodeTimeout, and the backoff resets when a coordinator makes contact', () => {
-    const stand = new MembershipBench({ random: 0 });
+    const bench = new MembershipBench({ random: 0 });
     const pauses: number[] = [];
     for (let tries = 0; tries < 5; tries++) {
-      const at = stand.state.electAt;
-      stand.wakeUntil(at);
-      pauses.push(stand.state.electAt - at);
+      const at = bench.state.electAt;
+      bench.wakeUntil(at);
+      pauses.push(bench.state.electAt - at);
     }
     const expected = [400, 600, 900, 1000, 1000].map((ms) => 0.6 * ms);
     for (const [i, ms] of expected.entries()) expect(pauses[i]).toBeCloseTo(ms, 5);
-    stand.receiveAppend('beta', 1, 1);
-    stand.wakeUntil(stand.state.electAt);
-    expect(stand.state.tries).toBe(1);
+    bench.receiveAppend('beta', 1, 1);
+    bench.wakeUntil(bench.state.electAt);
+    expect(bench.state.tries).toBe(1);
   });
 
   test('E4: a node refuses a pre-vote during the no-vote period that follows each message from a coordinator', () => {
-    const stand = new MembershipBench();
-    stand.setTime(5000).receiveAppend('gamma', 1, 1);
-    stand.setTime(5399).receiveVoteRequest('beta', 2, makeVersion(0, 0), true);
-    expect(stand.last('beta', 'reply').yes).toBe(false);
-    stand.setTime(5400).receiveVoteRequest('beta', 2, makeVersion(0, 0), true);
-    expect(stand.last('beta', 'reply').yes).toBe(true);
+    const bench = new MembershipBench();
+    bench.setTime(5000).receiveAppend('gamma', 1, 1);
+    bench.setTime(5399).receiveVoteRequest('beta', 2, makeVersion(0, 0), true);
+    expect(bench.last('beta', 'reply').yes).toBe(false);
+    bench.setTime(5400).receiveVoteRequest('beta', 2, makeVersion(0, 0), true);
+    expect(bench.last('beta', 'reply').yes).toBe(true);
   });
 
   test('E4: a pre-vote is refused to a candidate with an older cluster state or a term that is not higher', () => {
-    const stand = new MembershipBench({ record: { term: 2, document: makeClusterState(makeVersion(2, 1)) } });
-    stand.setTime(2000).receiveVoteRequest('beta', 3, makeVersion(1, 9), true);
-    expect(stand.last('beta', 'reply').yes).toBe(false);
-    stand.receiveVoteRequest('beta', 2, makeVersion(2, 1), true);
-    expect(stand.last('beta', 'reply').yes).toBe(false);
+    const bench = new MembershipBench({ record: { term: 2, document: makeClusterState(makeVersion(2, 1)) } });
+    bench.setTime(2000).receiveVoteRequest('beta', 3, makeVersion(1, 9), true);
+    expect(bench.last('beta', 'reply').yes).toBe(false);
+    bench.receiveVoteRequest('beta', 2, makeVersion(2, 1), true);
+    expect(bench.last('beta', 'reply').yes).toBe(false);
   });
 
   test('E4: a node that grants a pre-vote postpones its own election', () => {
-    const stand = new MembershipBench();
-    stand.setTime(1599).receiveVoteRequest('beta', 1, makeVersion(0, 0), true);
-    expect(stand.state.electAt).toBeCloseTo(1599 + 300, 5);
+    const bench = new MembershipBench();
+    bench.setTime(1599).receiveVoteRequest('beta', 1, makeVersion(0, 0), true);
+    expect(bench.state.electAt).toBeCloseTo(1599 + 300, 5);
   });
 
   test('E4: when two nodes campaign at once, only the one whose name sorts later yields', () => {
@@ -176,51 +176,51 @@ describe('election', () => {
   });
 
   test('E5: a node that just received a message from a coordinator ignores a vote request and keeps its term', () => {
-    const stand = new MembershipBench();
-    stand.setTime(5000).receiveAppend('gamma', 1, 1);
-    stand.setTime(5399).receiveVoteRequest('beta', 7, makeVersion(0, 0));
-    expect(stand.state.record.term).toBe(1);
-    expect(stand.messages('beta', 'reply')).toEqual([]);
+    const bench = new MembershipBench();
+    bench.setTime(5000).receiveAppend('gamma', 1, 1);
+    bench.setTime(5399).receiveVoteRequest('beta', 7, makeVersion(0, 0));
+    expect(bench.state.record.term).toBe(1);
+    expect(bench.messages('beta', 'reply')).toEqual([]);
   });
 
   test('E5: a coordinator with a valid majority lease ignores a vote request and keeps its term', () => {
-    const stand = MembershipBench.coordinator();
-    stand.receiveVoteRequest('gamma', 7, makeVersion(9, 9));
-    expect(stand.role).toBe('coordinator');
-    expect(stand.state.record.term).toBe(1);
+    const bench = MembershipBench.coordinator();
+    bench.receiveVoteRequest('gamma', 7, makeVersion(9, 9));
+    expect(bench.role).toBe('coordinator');
+    expect(bench.state.record.term).toBe(1);
   });
 
   test('E5: a node votes once per term, and repeats its vote to the same candidate with the updated time since it last answered a coordinator', () => {
-    const stand = new MembershipBench();
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    expect(stand.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1000 });
-    stand.setTime(2500).receiveVoteRequest('gamma', 1, makeVersion(0, 0));
-    expect(stand.last('gamma', 'reply').yes).toBe(false);
-    stand.setTime(2600).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    expect(stand.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1600 });
-    stand.receiveVoteRequest('beta', 1, makeVersion(0, 0), false, 'e'.repeat(32));
-    expect(stand.last('beta', 'reply').yes).toBe(false);
+    const bench = new MembershipBench();
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(bench.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1000 });
+    bench.setTime(2500).receiveVoteRequest('gamma', 1, makeVersion(0, 0));
+    expect(bench.last('gamma', 'reply').yes).toBe(false);
+    bench.setTime(2600).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(bench.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1600 });
+    bench.receiveVoteRequest('beta', 1, makeVersion(0, 0), false, 'e'.repeat(32));
+    expect(bench.last('beta', 'reply').yes).toBe(false);
   });
 
   test('E5: a node does not vote for a candidate with an older cluster state, but adopts its term', () => {
-    const stand = new MembershipBench({ record: { term: 2, document: makeClusterState(makeVersion(2, 2)) } });
-    stand.setTime(2000).receiveVoteRequest('beta', 5, makeVersion(2, 1));
-    expect(stand.state.record).toMatchObject({ term: 5, votedFor: null });
-    expect(stand.messages('beta', 'reply')).toEqual([]);
+    const bench = new MembershipBench({ record: { term: 2, document: makeClusterState(makeVersion(2, 2)) } });
+    bench.setTime(2000).receiveVoteRequest('beta', 5, makeVersion(2, 1));
+    expect(bench.state.record).toMatchObject({ term: 5, votedFor: null });
+    expect(bench.messages('beta', 'reply')).toEqual([]);
   });
 
   test('E6: after a restart, the time since the last contact with a coordinator is counted from startup', () => {
-    const stand = new MembershipBench({ record: { term: 3, document: makeClusterState(makeVersion(3, 3)) } });
-    stand.setTime(1050).receiveVoteRequest('beta', 4, makeVersion(3, 3));
-    expect(stand.messages('beta', 'reply')).toEqual([]);
-    stand.setTime(1400).receiveVoteRequest('beta', 4, makeVersion(3, 3));
-    expect(stand.last('beta', 'reply').ageMs).toBe(400);
+    const bench = new MembershipBench({ record: { term: 3, document: makeClusterState(makeVersion(3, 3)) } });
+    bench.setTime(1050).receiveVoteRequest('beta', 4, makeVersion(3, 3));
+    expect(bench.messages('beta', 'reply')).toEqual([]);
+    bench.setTime(1400).receiveVoteRequest('beta', 4, makeVersion(3, 3));
+    expect(bench.last('beta', 'reply').ageMs).toBe(400);
   });
 
   test("E7: a vote does not count if the ID of the voter's stored state differs from the one in the voter list", () => {
-    const stand = new MembershipBench().wakeUntil(1600);
-    stand.receiveVoteReply('beta', { pre: true, term: 0 });
-    expect(stand.role).toBe('candidate');
+    const bench = new MembershipBench().wakeUntil(1600);
+    bench.receiveVoteReply('beta', { pre: true, term: 0 });
+    expect(bench.role).toBe('candidate');
     const stranger = {
       kind: 'reply',
       pre: false,
@@ -230,18 +230,18 @@ describe('election', () => {
       round: 2,
       ageMs: 9000,
     } as const;
-    stand.receive('beta', stranger);
-    expect(stand.role).toBe('candidate');
-    stand.receiveVoteReply('beta');
-    expect(stand.role).toBe('coordinator');
+    bench.receive('beta', stranger);
+    expect(bench.role).toBe('candidate');
+    bench.receiveVoteReply('beta');
+    expect(bench.role).toBe('coordinator');
   });
 
   test("E7: a candidate's own vote counts only once it is on disk", () => {
-    const stand = new MembershipBench().wakeUntil(1600);
-    stand.syncs = false;
-    stand.receiveVoteReply('beta', { pre: true, term: 0 });
+    const bench = new MembershipBench().wakeUntil(1600);
+    bench.syncs = false;
+    bench.receiveVoteReply('beta', { pre: true, term: 0 });
     const round = 2;
-    stand.receive('beta', {
+    bench.receive('beta', {
       kind: 'reply',
       pre: false,
       yes: true,
@@ -250,53 +250,53 @@ describe('election', () => {
       round,
       ageMs: 9000,
     });
-    expect(stand.role).toBe('candidate');
-    stand.sync();
-    expect(stand.role).toBe('coordinator');
+    expect(bench.role).toBe('candidate');
+    bench.sync();
+    expect(bench.role).toBe('coordinator');
   });
 
   test('E8: a new coordinator treats old leases as expired one worst-case lease duration after any of its voters last answered a coordinator', () => {
-    const stand = new MembershipBench({
+    const bench = new MembershipBench({
       mode: 'n4',
       record: { document: makeClusterState(makeVersion(0, 0), {}, ['alpha', 'beta', 'gamma', 'delta']) },
     });
-    stand.wakeUntil(1600);
-    for (const peer of ['beta', 'gamma']) stand.receiveVoteReply(peer, { pre: true, term: 0 });
-    stand.receiveVoteReply('beta', { ageMs: 100 });
-    stand.receiveVoteReply('gamma', { ageMs: 900 });
-    const { timing } = stand.env.cluster;
-    expect(stand.state.election).toMatchObject({
+    bench.wakeUntil(1600);
+    for (const peer of ['beta', 'gamma']) bench.receiveVoteReply(peer, { pre: true, term: 0 });
+    bench.receiveVoteReply('beta', { ageMs: 100 });
+    bench.receiveVoteReply('gamma', { ageMs: 900 });
+    const { timing } = bench.env.cluster;
+    expect(bench.state.election).toMatchObject({
       role: 'coordinator',
       oldLeasesEnd: 1600 - 100 + safeWaitForLeaseExpiryMs(leaseMs(timing), timing),
     });
   });
 
   test('E8: the age in a vote includes the time that the vote has waited for the disk', () => {
-    const stand = new MembershipBench();
-    stand.syncs = false;
-    stand.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    expect(stand.messages('beta', 'reply')).toEqual([]);
-    stand.setTime(2080).sync();
-    expect(stand.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1080 });
+    const bench = new MembershipBench();
+    bench.syncs = false;
+    bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
+    expect(bench.messages('beta', 'reply')).toEqual([]);
+    bench.setTime(2080).sync();
+    expect(bench.last('beta', 'reply')).toMatchObject({ yes: true, ageMs: 1080 });
   });
 
   test('E9: a new coordinator first rewrites the cluster state under its own term, and grants no lease until that is committed', () => {
-    const stand = new MembershipBench().wakeUntil(1600);
-    stand.receiveVoteReply('beta', { pre: true, term: 0 });
-    stand.receiveVoteReply('beta');
-    expect(stand.state.record.document).toMatchObject({
+    const bench = new MembershipBench().wakeUntil(1600);
+    bench.receiveVoteReply('beta', { pre: true, term: 0 });
+    bench.receiveVoteReply('beta');
+    expect(bench.state.record.document).toMatchObject({
       ...makeClusterState(makeVersion(0, 0)),
       version: makeVersion(1, 1),
     });
-    expect(stand.last('beta', 'append')).toMatchObject({
+    expect(bench.last('beta', 'append')).toMatchObject({
       term: 1,
       committed: makeVersion(-1, 0),
       document: { how: 'whole' },
     });
-    stand.receiveAnswer('beta', 1, makeVersion(0, 0));
-    expect(stand.messages('beta', 'grant')).toEqual([]);
-    stand.receiveAnswer('beta', 2, makeVersion(1, 1));
-    expect(stand.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
+    bench.receiveAnswer('beta', 1, makeVersion(0, 0));
+    expect(bench.messages('beta', 'grant')).toEqual([]);
+    bench.receiveAnswer('beta', 2, makeVersion(1, 1));
+    expect(bench.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
   });
 
   test('E10: just after boot, a node that would need the arbiter delays its campaign unless it has had contact with a coordinator or its peer', () => {
@@ -323,27 +323,27 @@ describe('election', () => {
   });
 
   test('a node does not start an election because of silence during its own stall', () => {
-    const stand = new MembershipBench();
-    stand.receiveAppend('beta', 1, 1);
-    stand.setTime(4000).handleInput({ kind: 'stalled', forMs: 3000 });
-    stand.handleInput({ kind: 'woke' });
-    expect(stand.role).toBe('follower');
-    stand.receiveAppend('beta', 1, 9);
-    stand.wakeUntil(4300);
-    expect(stand.messages('beta', 'ask')).toEqual([]);
+    const bench = new MembershipBench();
+    bench.receiveAppend('beta', 1, 1);
+    bench.setTime(4000).handleInput({ kind: 'stalled', forMs: 3000 });
+    bench.handleInput({ kind: 'woke' });
+    expect(bench.role).toBe('follower');
+    bench.receiveAppend('beta', 1, 9);
+    bench.wakeUntil(4300);
+    expect(bench.messages('beta', 'ask')).toEqual([]);
   });
 
   test('a node starts an election immediately when the coordinator announces that it is stopping', () => {
-    const stand = new MembershipBench();
-    stand.receiveAppend('beta', 1, 1);
-    stand.health.peers['beta']!.health = 'left';
-    stand
+    const bench = new MembershipBench();
+    bench.receiveAppend('beta', 1, 1);
+    bench.health.peers['beta']!.health = 'left';
+    bench
       .setTime(1010)
       .handleInput({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
-    stand.receiveHeader('gamma', { version: makeVersion(0, 0) });
-    stand.wakeUntil(1111);
-    expect(stand.last('gamma', 'ask')).toMatchObject({ pre: true, term: 2 });
-    stand.receiveVoteRequest('gamma', 2, makeVersion(0, 0), true);
-    expect(stand.last('gamma', 'reply')).toBeDefined();
+    bench.receiveHeader('gamma', { version: makeVersion(0, 0) });
+    bench.wakeUntil(1111);
+    expect(bench.last('gamma', 'ask')).toMatchObject({ pre: true, term: 2 });
+    bench.receiveVoteRequest('gamma', 2, makeVersion(0, 0), true);
+    expect(bench.last('gamma', 'reply')).toBeDefined();
   });
 });

@@ -28,33 +28,33 @@ function former(change: Partial<ClusterState> = {}): ClusterState {
 
 /** Returns a coordinator that was elected with a vote that is 100 ms old. Beta has answered its first append (rule E9). */
 function elected(document: ClusterState): MembershipBench {
-  const stand = new MembershipBench({ record: { document } }).wakeUntil(1600);
-  stand.receiveVoteReply('beta', { pre: true, term: 0 });
-  stand.receiveVoteReply('beta', { ageMs: 100 });
-  stand.receiveAnswer('beta', 1, makeVersion(1, 1));
-  return stand;
+  const bench = new MembershipBench({ record: { document } }).wakeUntil(1600);
+  bench.receiveVoteReply('beta', { pre: true, term: 0 });
+  bench.receiveVoteReply('beta', { ageMs: 100 });
+  bench.receiveAnswer('beta', 1, makeVersion(1, 1));
+  return bench;
 }
 
-const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.env, stand.state, stand.now);
-const changeable = (stand: MembershipBench): ClusterState | null =>
-  member.changeableClusterState(stand.env, stand.state, stand.now);
-const released = (stand: MembershipBench): boolean =>
-  member.isPackageReleasedByOwner(stand.env, stand.state, stand.now, 'web');
+const leaseEnd = (bench: MembershipBench): number | null => member.leaseEnd(bench.env, bench.state, bench.now);
+const changeable = (bench: MembershipBench): ClusterState | null =>
+  member.changeableClusterState(bench.env, bench.state, bench.now);
+const released = (bench: MembershipBench): boolean =>
+  member.isPackageReleasedByOwner(bench.env, bench.state, bench.now, 'web');
 
 /** Advances time to `until` while beta answers every append. */
-function keep(stand: MembershipBench, until: number): void {
-  for (let t = stand.now + 100; t <= until; t += 100) {
-    stand.wakeUntil(t);
-    stand.receiveAnswer('beta', t, member.clusterState(stand.state)!.version);
+function keep(bench: MembershipBench, until: number): void {
+  for (let t = bench.now + 100; t <= until; t += 100) {
+    bench.wakeUntil(t);
+    bench.receiveAnswer('beta', t, member.clusterState(bench.state)!.version);
   }
 }
 
 describe('a cluster state from a different configuration file', () => {
   test('E8: a new coordinator waits as long as the longest lease of the previous configuration can run', () => {
-    const stand = elected(former());
-    expect(stand.state.election).toMatchObject({ role: 'coordinator', oldLeasesEnd: 1500 + OVER_MS });
-    keep(stand, 1500 + OVER_MS - 100);
-    expect(released(stand)).toBe(false);
+    const bench = elected(former());
+    expect(bench.state.election).toMatchObject({ role: 'coordinator', oldLeasesEnd: 1500 + OVER_MS });
+    keep(bench, 1500 + OVER_MS - 100);
+    expect(released(bench)).toBe(false);
   });
 
   test('E8: a new coordinator never waits less for old leases than its own configuration requires', () => {
@@ -64,67 +64,67 @@ describe('a cluster state from a different configuration file', () => {
   });
 
   test("C4, C8: no lease is granted until the previous configuration's leases have expired, because an address may now belong to another package", () => {
-    const stand = elected(former());
-    expect(member.clusterState(stand.state)).toMatchObject({
+    const bench = elected(former());
+    expect(member.clusterState(bench.state)).toMatchObject({
       version: makeVersion(1, 1),
       digest: 'former',
       overMs: OVER_MS,
     });
-    keep(stand, 1500 + OVER_MS - 100);
-    expect(stand.role).toBe('coordinator');
-    expect(stand.messages('beta', 'grant')).toEqual([]);
-    expect(leaseEnd(stand)).toBe(null);
-    expect(changeable(stand)).toBe(null);
+    keep(bench, 1500 + OVER_MS - 100);
+    expect(bench.role).toBe('coordinator');
+    expect(bench.messages('beta', 'grant')).toEqual([]);
+    expect(leaseEnd(bench)).toBe(null);
+    expect(changeable(bench)).toBe(null);
   });
 
   test('C4, C8: no lease is granted until the new configuration is committed, because a coordinator elected without it would wait only for the old leases', () => {
-    const stand = elected(former());
-    keep(stand, 1500 + OVER_MS - 100);
-    stand.wakeUntil(1500 + OVER_MS + 50);
-    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd' });
-    stand.receiveAnswer('beta', 99_999, makeVersion(1, 1));
-    expect(stand.messages('beta', 'grant')).toEqual([]);
-    expect(leaseEnd(stand)).toBe(null);
+    const bench = elected(former());
+    keep(bench, 1500 + OVER_MS - 100);
+    bench.wakeUntil(1500 + OVER_MS + 50);
+    expect(member.clusterState(bench.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd' });
+    bench.receiveAnswer('beta', 99_999, makeVersion(1, 1));
+    expect(bench.messages('beta', 'grant')).toEqual([]);
+    expect(leaseEnd(bench)).toBe(null);
   });
 
   test("after the old leases expire, the cluster state adopts the coordinator's configuration, and leases are granted once that is committed", () => {
-    const stand = elected(former());
-    keep(stand, 1500 + OVER_MS + 300);
-    const { timing } = stand.env.cluster;
+    const bench = elected(former());
+    keep(bench, 1500 + OVER_MS + 300);
+    const { timing } = bench.env.cluster;
     const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
-    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd', overMs });
-    expect(stand.last('beta', 'grant')).toMatchObject({ need: makeVersion(1, 2), committed: makeVersion(1, 2) });
-    expect(leaseEnd(stand)).toBeGreaterThan(stand.now);
-    expect(changeable(stand)).toMatchObject({ digest: 'd' });
+    expect(member.clusterState(bench.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd', overMs });
+    expect(bench.last('beta', 'grant')).toMatchObject({ need: makeVersion(1, 2), committed: makeVersion(1, 2) });
+    expect(leaseEnd(bench)).toBeGreaterThan(bench.now);
+    expect(changeable(bench)).toMatchObject({ digest: 'd' });
   });
 
   test('packages that are not in the new configuration are removed from the cluster state, with their operator orders', () => {
     const { placements, orders } = former();
     const packages = { web: { halted: true }, mail: { at: 'beta' } };
-    const stand = elected(
+    const bench = elected(
       former({ placements: { ...placements, mail: placements['web']! }, orders: { ...orders, packages } }),
     );
-    expect(Object.keys(member.clusterState(stand.state)!.placements)).toEqual(['web', 'mail']);
-    keep(stand, 1500 + OVER_MS + 300);
-    const own = member.clusterState(stand.state)!;
+    expect(Object.keys(member.clusterState(bench.state)!.placements)).toEqual(['web', 'mail']);
+    keep(bench, 1500 + OVER_MS + 300);
+    const own = member.clusterState(bench.state)!;
     expect(own).toMatchObject({ digest: 'd', orders: { packages: { web: { halted: true } } } });
     expect([Object.keys(own.placements), Object.keys(own.orders.packages)]).toEqual([['web'], ['web']]);
   });
 
   test("a cluster state from the coordinator's own configuration does not delay leases", () => {
-    const stand = elected(former({ digest: 'd' }));
-    expect(stand.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
-    expect(changeable(stand)).not.toBe(null);
+    const bench = elected(former({ digest: 'd' }));
+    expect(bench.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
+    expect(changeable(bench)).not.toBe(null);
   });
 });
 
 test('a package is released for a new placement if the new configuration no longer allows it on its node', () => {
-  const stand = elected(former());
-  const web = stand.env.cluster.packages.find(({ name }) => name === 'web')!;
+  const bench = elected(former());
+  const web = bench.env.cluster.packages.find(({ name }) => name === 'web')!;
   Object.assign(web, { nodes: web.nodes.filter((name) => name !== 'gamma') });
-  keep(stand, 1500 + OVER_MS + 300);
-  expect(member.clusterState(stand.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
-  expect(released(stand)).toBe(true);
+  keep(bench, 1500 + OVER_MS + 300);
+  expect(member.clusterState(bench.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
+  expect(released(bench)).toBe(true);
 });
 
 test('P3: the first cluster state records how long leases of its configuration can run', () => {
@@ -137,20 +137,20 @@ test('P3: the first cluster state records how long leases of its configuration c
 });
 
 test('S12: in a two-node cluster, a peer that sends heartbeats with a different configuration is not treated as dead', () => {
-  const stand = new MembershipBench({
+  const bench = new MembershipBench({
     mode: 's2',
     record: { document: makeClusterState(makeVersion(0, 0), webPlacedOn('beta', makeVersion(0, 0)), ['alpha']) },
   });
   const heard = (t: number): void => {
-    stand.health.peers['beta'] = { health: 'unheard', since: 0, heardAt: NEVER, incarnation: '', otherFileAt: t };
+    bench.health.peers['beta'] = { health: 'unheard', since: 0, heardAt: NEVER, incarnation: '', otherFileAt: t };
   };
   for (let t = 1100; t <= 8000; t += 100) {
     heard(t);
-    stand.wakeUntil(t);
+    bench.wakeUntil(t);
   }
-  expect(stand.role).toBe('follower');
-  stand.wakeUntil(8000 + 2100);
-  expect(stand.role).toBe('coordinator');
+  expect(bench.role).toBe('follower');
+  bench.wakeUntil(8000 + 2100);
+  expect(bench.role).toBe('coordinator');
 });
 
 test.each([

@@ -9,15 +9,15 @@ import {
 import * as member from '../../../../src/core/membership/member.js';
 import { STORAGE_IDS, MembershipBench, makeVersion } from '../bench.js';
 
-const losesLease = (stand: MembershipBench): boolean => localHealthFlags(stand.env, stand.state).losesLease;
+const losesLease = (bench: MembershipBench): boolean => localHealthFlags(bench.env, bench.state).losesLease;
 
 function lapsesAt(...moments: number[]): MembershipBench {
-  const stand = new MembershipBench();
+  const bench = new MembershipBench();
   for (const at of moments) {
-    stand.state.now = at;
-    recordLeaseLoss({ env: stand.env, state: stand.state, now: at });
+    bench.state.now = at;
+    recordLeaseLoss({ env: bench.env, state: bench.state, now: at });
   }
-  return stand;
+  return bench;
 }
 
 describe('a node that repeatedly loses its lease (nodeTimeout 1 s)', () => {
@@ -32,48 +32,48 @@ describe('a node that repeatedly loses its lease (nodeTimeout 1 s)', () => {
   );
 
   test('a node is no longer flagged as slow after a full observation window without losing its lease, and a wake-up is scheduled for that time', () => {
-    const stand = lapsesAt(2000, 2100, 2200);
-    expect(healthFlagDeadlines(stand.env, stand.state)).toContain(12_200);
-    stand.state.now = 12_199;
-    expect(losesLease(stand)).toBe(true);
-    stand.state.now = 12_200;
-    expect(losesLease(stand)).toBe(false);
+    const bench = lapsesAt(2000, 2100, 2200);
+    expect(healthFlagDeadlines(bench.env, bench.state)).toContain(12_200);
+    bench.state.now = 12_199;
+    expect(losesLease(bench)).toBe(true);
+    bench.state.now = 12_200;
+    expect(losesLease(bench)).toBe(false);
   });
 
   test('a node has the `node-slow` alarm for as long as it is flagged as slow', () => {
-    const stand = lapsesAt(1000, 1000, 1000).setTime(1001);
-    stand.receiveHeader('beta');
-    expect(Object.keys(stand.state.alarms)).toContain('node-slow');
-    stand.wakeUntil(11_001);
-    expect(Object.keys(stand.state.alarms)).not.toContain('node-slow');
+    const bench = lapsesAt(1000, 1000, 1000).setTime(1001);
+    bench.receiveHeader('beta');
+    expect(Object.keys(bench.state.alarms)).toContain('node-slow');
+    bench.wakeUntil(11_001);
+    expect(Object.keys(bench.state.alarms)).not.toContain('node-slow');
   });
 });
 
 describe('a node whose disk accepts no writes', () => {
   test('a node immediately reports a failed disk write in the health flags of its heartbeats', () => {
-    const stand = new MembershipBench();
-    stand.syncs = false;
-    stand.receiveAppend('beta', 1, 1);
-    expect(decodeHealthFlags(stand.health.words)).toBe(NO_HEALTH_FLAGS);
-    const id = stand.state.storing.at(-1)!.id;
-    stand.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'read-only file system' } });
-    expect(decodeHealthFlags(stand.health.words).cannotStore).toBe(true);
+    const bench = new MembershipBench();
+    bench.syncs = false;
+    bench.receiveAppend('beta', 1, 1);
+    expect(decodeHealthFlags(bench.health.words)).toBe(NO_HEALTH_FLAGS);
+    const id = bench.state.storing.at(-1)!.id;
+    bench.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'read-only file system' } });
+    expect(decodeHealthFlags(bench.health.words).cannotStore).toBe(true);
   });
 
   test('a disk write that hangs for 500 ms is reported like a failed write', () => {
-    const stand = new MembershipBench();
-    stand.syncs = false;
-    stand.receiveAppend('beta', 1, 1);
-    const { at } = stand.state.storing[0]!;
-    stand.wakeUntil(at + 499);
-    expect(decodeHealthFlags(stand.health.words)).toBe(NO_HEALTH_FLAGS);
-    stand.wakeUntil(at + 500);
-    expect(decodeHealthFlags(stand.health.words).cannotStore).toBe(true);
+    const bench = new MembershipBench();
+    bench.syncs = false;
+    bench.receiveAppend('beta', 1, 1);
+    const { at } = bench.state.storing[0]!;
+    bench.wakeUntil(at + 499);
+    expect(decodeHealthFlags(bench.health.words)).toBe(NO_HEALTH_FLAGS);
+    bench.wakeUntil(at + 500);
+    expect(decodeHealthFlags(bench.health.words).cannotStore).toBe(true);
   });
 });
 
 test("a peer's health flags stay in effect until its next heartbeat header arrives", () => {
-  const stand = new MembershipBench();
+  const bench = new MembershipBench();
   const header = encodeHeartbeatHeader(
     {
       storageId: STORAGE_IDS['beta']!,
@@ -83,13 +83,13 @@ test("a peer's health flags stay in effect until its next heartbeat header arriv
       leaving: false,
       jobs: {},
     },
-    stand.packages,
+    bench.packages,
   );
-  const stores = (): boolean => member.buildCoordinatorViewOfNode(stand.env, stand.state, stand.now, 'beta').stores;
-  stand.receiveParts('beta', [header, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
+  const stores = (): boolean => member.buildCoordinatorViewOfNode(bench.env, bench.state, bench.now, 'beta').stores;
+  bench.receiveParts('beta', [header, ...encodeHealthFlags({ cannotStore: true, losesLease: false })]);
   expect(stores()).toBe(false);
-  stand.receiveParts('beta', []);
+  bench.receiveParts('beta', []);
   expect(stores()).toBe(false);
-  stand.receiveParts('beta', [header]);
+  bench.receiveParts('beta', [header]);
   expect(stores()).toBe(true);
 });

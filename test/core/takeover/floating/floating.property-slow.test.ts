@@ -57,7 +57,7 @@ const event: fc.Arbitrary<Event> = fc.oneof(
 );
 
 class RandomRun {
-  readonly stand = new FloatingBench({
+  readonly bench = new FloatingBench({
     packages: NAMES.map((each) => packageWithAddresses(each, ...ADDRESSES[each]!)),
   });
   revision = 5;
@@ -65,57 +65,57 @@ class RandomRun {
   ordersSeen = 0;
 
   constructor() {
-    this.stand.check = () => this.check();
-    this.stand.start();
+    this.bench.check = () => this.check();
+    this.bench.start();
   }
 
   play(event: Event): void {
-    const { stand } = this;
+    const { bench } = this;
     switch (event.do) {
       case 'grant':
-        return stand.grant(Object.fromEntries(event.names.map((each) => [each, this.revision])));
+        return bench.grant(Object.fromEntries(event.names.map((each) => [each, this.revision])));
       case 'renew':
-        return stand.servingPermission.leaseEnd === null ? undefined : stand.renew();
+        return bench.servingPermission.leaseEnd === null ? undefined : bench.renew();
       case 'lose':
-        return stand.loseLease();
+        return bench.loseLease();
       case 'halt':
         this.revision++;
-        return stand.halt();
+        return bench.halt();
       case 'elsewhere': {
         this.revision++;
-        const here = Object.keys(stand.servingPermission.may).filter((each) => each !== event.name);
-        return stand.servingPermission.leaseEnd === null
+        const here = Object.keys(bench.servingPermission.may).filter((each) => each !== event.name);
+        return bench.servingPermission.leaseEnd === null
           ? undefined
-          : stand.grant(Object.fromEntries(here.map((each) => [each, this.revision])));
+          : bench.grant(Object.fromEntries(here.map((each) => [each, this.revision])));
       }
       case 'change':
-        return stand.pendingChanges.length > 0 ? stand.change() : undefined;
+        return bench.pendingChanges.length > 0 ? bench.change() : undefined;
       case 'gate':
-        return stand.gateOrders.length > 0 ? stand.writeGate() : undefined;
+        return bench.gateOrders.length > 0 ? bench.writeGate() : undefined;
       case 'restart':
-        this.ordersSeen = stand.orders.length;
-        stand.start();
+        this.ordersSeen = bench.orders.length;
+        bench.start();
         return;
       case 'cut':
       case 'heal':
-        stand.kernel.nics['eth0']!.carrier = event.do === 'heal';
-        if (event.do === 'heal') stand.health('eth0', 'up');
-        else stand.health('eth0', 'down', 'carrier');
-        return stand.observe();
+        bench.kernel.nics['eth0']!.carrier = event.do === 'heal';
+        if (event.do === 'heal') bench.health('eth0', 'up');
+        else bench.health('eth0', 'down', 'carrier');
+        return bench.observe();
       case 'flush':
-        stand.gate = { held: [], leaseEnd: null };
-        return stand.handleInput({ kind: 'gate-lost', text: 'flushed' });
+        bench.gate = { held: [], leaseEnd: null };
+        return bench.handleInput({ kind: 'gate-lost', text: 'flushed' });
       case 'observe':
-        return stand.observe();
+        return bench.observe();
       case 'idle':
-        stand.netlinkWorkerIdle = event.netlinkWorker;
-        stand.gateIdle = event.gate;
-        return stand.work();
+        bench.netlinkWorkerIdle = event.netlinkWorker;
+        bench.gateIdle = event.gate;
+        return bench.work();
       case 'pass':
-        return stand.pass(event.ms, event.ms % 2 === 0);
+        return bench.pass(event.ms, event.ms % 2 === 0);
       case 'refuse':
-        stand.refuses = (step) => step.do === event.verb;
-        stand.gateAnswer = () => (event.gate ? { ok: false, why: 'late' } : { ok: true });
+        bench.refuses = (step) => step.do === event.verb;
+        bench.gateAnswer = () => (event.gate ? { ok: false, why: 'late' } : { ok: true });
         return;
       case 'tamper': {
         const family = event.address.includes(':') ? 6 : 4;
@@ -126,72 +126,72 @@ class RandomRun {
           scope: 0,
           flags: 0x202,
         } as const;
-        stand.kernel.apply({ do: event.adds ? 'add-address' : 'delete-address', nic: event.nic, address });
-        return stand.observe();
+        bench.kernel.apply({ do: event.adds ? 'add-address' : 'delete-address', nic: event.nic, address });
+        return bench.observe();
       }
     }
   }
 
   check(): void {
-    const { stand } = this;
-    const { servingPermission, now } = stand;
+    const { bench } = this;
+    const { servingPermission, now } = bench;
     const lease = servingPermission.leaseEnd !== null && now < servingPermission.leaseEnd;
     const allowed = new Set(lease ? NAMES.filter((each) => each in servingPermission.may) : []);
     for (const each of NAMES) {
       const addresses = new Set(ADDRESSES[each]);
-      const onHost = Object.values(stand.kernel.nics).some((nic) =>
+      const onHost = Object.values(bench.kernel.nics).some((nic) =>
         nic.addresses.some(({ local }) => addresses.has(local)),
       );
-      const adding = stand.pendingChanges.some(({ steps }) =>
+      const adding = bench.pendingChanges.some(({ steps }) =>
         steps.some((x) => x.do === 'add-address' && addresses.has(x.address.local)),
       );
-      const passes = [stand.gate, ...stand.gateOrders].some(
+      const passes = [bench.gate, ...bench.gateOrders].some(
         ({ held, leaseEnd }) => leaseEnd !== null && leaseEnd > now && held.some((x) => addresses.has(x)),
       );
-      const job = stand.job(each);
+      const job = bench.job(each);
       // Checks rule N5. An old gate after a restart is exempt, because it cannot make an address answer that is not
       // configured.
       if (!job.held) {
         expect(['starting', 'running'], `${each} is served and not held`).not.toContain(job.state);
         expect(onHost || adding, `${each} is not held`).toBe(false);
-        if (stand.state.floating.gate.known !== null)
+        if (bench.state.floating.gate.known !== null)
           expect(passes, `${each} is not held, the gate lets it speak`).toBe(false);
       }
       if (!allowed.has(each)) expect(['starting', 'running']).not.toContain(job.state);
     }
     // Rule S9: only addresses that the node may serve are announced.
-    for (const { address } of stand.frames.slice(this.framesSeen)) {
+    for (const { address } of bench.frames.slice(this.framesSeen)) {
       expect(
         [...allowed].some((each) => ADDRESSES[each]!.includes(address)),
         `${address} is announced`,
       ).toBe(true);
     }
-    this.framesSeen = stand.frames.length;
+    this.framesSeen = bench.frames.length;
     // No released address is added, and only allowed addresses are written to the gate (rule G1).
-    for (const order of stand.orders.slice(this.ordersSeen)) {
+    for (const order of bench.orders.slice(this.ordersSeen)) {
       const [verb, ...rest] = order.split(' ');
       const names = NAMES.filter((each) => rest.some((x) => ADDRESSES[each]!.includes(x)));
       if (verb === 'add-address' || verb === 'gate')
         for (const each of names) expect(allowed.has(each), order).toBe(true);
     }
-    this.ordersSeen = stand.orders.length;
-    for (const { leaseEnd } of stand.gateOrders.slice(-1)) {
+    this.ordersSeen = bench.orders.length;
+    for (const { leaseEnd } of bench.gateOrders.slice(-1)) {
       if (leaseEnd !== null) expect(leaseEnd).toBeLessThanOrEqual(servingPermission.leaseEnd ?? now);
     }
   }
 
   /** Ends all faults and lets the stage settle. */
   settle(): void {
-    const { stand } = this;
-    stand.refuses = () => false;
-    stand.gateAnswer = () => ({ ok: true });
-    stand.netlinkWorkerIdle = true;
-    stand.gateIdle = true;
-    stand.work();
-    stand.kernel.nics['eth0']!.carrier = true;
-    stand.health('eth0', 'up');
-    stand.observe();
-    stand.pass(LEASE_MS);
+    const { bench } = this;
+    bench.refuses = () => false;
+    bench.gateAnswer = () => ({ ok: true });
+    bench.netlinkWorkerIdle = true;
+    bench.gateIdle = true;
+    bench.work();
+    bench.kernel.nics['eth0']!.carrier = true;
+    bench.health('eth0', 'up');
+    bench.observe();
+    bench.pass(LEASE_MS);
   }
 }
 
@@ -210,16 +210,16 @@ test('after all faults end, every permitted package runs and every other package
     fc.property(fc.array(event, { maxLength: 25 }), fc.subarray(NAMES), (events, names) => {
       const run = new RandomRun();
       for (const each of events) run.play(each);
-      const { stand } = run;
+      const { bench } = run;
       run.settle();
-      stand.place({});
-      stand.grant(Object.fromEntries(names.map((each) => [each, ++run.revision])), 200_000);
+      bench.place({});
+      bench.grant(Object.fromEntries(names.map((each) => [each, ++run.revision])), 200_000);
       // Waits out the longest back-off after repeated tampering or refusals.
-      stand.pass(90_000);
+      bench.pass(90_000);
       for (const each of NAMES) {
         const serves = names.includes(each);
-        expect(stand.job(each)).toMatchObject(serves ? { state: 'running', held: true } : { held: false });
-        for (const address of ADDRESSES[each]!) expect(stand.answersClients(address)).toBe(serves);
+        expect(bench.job(each)).toMatchObject(serves ? { state: 'running', held: true } : { held: false });
+        for (const address of ADDRESSES[each]!) expect(bench.answersClients(address)).toBe(serves);
       }
     }),
     { numRuns: 60 },

@@ -11,24 +11,24 @@ const MAC = '02:00:5e:00:01:10';
 const HELD = { family: 4, local: FLOATING_V4, prefixLength: 32, scope: 0, flags: 0 } as const;
 
 /** Returns a bench in which the address is configured on its macvlan on top of eth0. */
-function benchWithMacvlan(): { stand: FloatingBench; macvlan: string; host: Record<string, NicObservation> } {
+function benchWithMacvlan(): { bench: FloatingBench; macvlan: string; host: Record<string, NicObservation> } {
   const web = packageWithAddresses('web', FLOATING_V4);
   for (const resource of web.resources) Object.assign(resource, { mac: MAC });
-  const stand = new FloatingBench({ packages: [web] });
-  stand.refuses = (step) => step.do === 'add-macvlan';
-  stand.start();
+  const bench = new FloatingBench({ packages: [web] });
+  bench.refuses = (step) => step.do === 'add-macvlan';
+  bench.start();
   const macvlan = macvlanName('eth0', MAC);
-  const host = stand.env.host as Record<string, NicObservation>;
+  const host = bench.env.host as Record<string, NicObservation>;
   const below = host['eth0']!;
   host[macvlan] = { ...below, nic: macvlan, below: 'eth0', mac: MAC, addresses: [HELD] };
-  stand.state.floating.macvlans[macvlan] = {
+  bench.state.floating.macvlans[macvlan] = {
     isChanging: false,
     fresh: false,
     settled: below.ifindex,
     refusals: 0,
     retryAt: 0,
   };
-  return { stand, macvlan, host };
+  return { bench, macvlan, host };
 }
 
 describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send with it', () => {
@@ -40,11 +40,11 @@ describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send 
   ])(
     'a virtual MAC is not tested on another NIC until its address is removed from the old NIC, which %s',
     (_, health, reason, carrier) => {
-      const { stand, macvlan, host } = benchWithMacvlan();
-      stand.health('eth0', health, reason);
-      const { env, state } = stand;
+      const { bench, macvlan, host } = benchWithMacvlan();
+      bench.health('eth0', health, reason);
+      const { env, state } = bench;
       host['eth0'] = { ...host['eth0']!, carrier };
-      const turn = { env, state, verdict: (nic: string) => stand.verdicts[nic]! } as unknown as TakeoverContext;
+      const turn = { env, state, verdict: (nic: string) => bench.verdicts[nic]! } as unknown as TakeoverContext;
       expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(false);
       host[macvlan] = { ...host[macvlan]!, addresses: [] };
       expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(true);
@@ -57,13 +57,13 @@ describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send 
   ])(
     "an interface failover removes a macvlan's address first if the NIC lost its carrier, and last if it only stopped receiving (%s: removed %s)",
     (reason, when) => {
-      const { stand, macvlan } = benchWithMacvlan();
-      stand.netlinkWorkerIdle = false;
-      stand.grant({ web: 5 });
-      stand.orders.length = 0;
-      stand.health('eth0', 'down', reason);
-      stand.wake();
-      const orders = stand.orders.filter((order) => !order.startsWith('gate'));
+      const { bench, macvlan } = benchWithMacvlan();
+      bench.netlinkWorkerIdle = false;
+      bench.grant({ web: 5 });
+      bench.orders.length = 0;
+      bench.health('eth0', 'down', reason);
+      bench.wake();
+      const orders = bench.orders.filter((order) => !order.startsWith('gate'));
       expect(orders.length).toBeGreaterThan(2);
       expect(orders.at(when === 'first' ? 0 : -1)).toBe(`delete-address ${macvlan} ${FLOATING_V4}`);
     },
@@ -71,27 +71,27 @@ describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send 
 });
 
 describe('a macvlan in use', () => {
-  const orders = (stand: FloatingBench): string[] => stand.orders.filter((order) => !order.startsWith('gate'));
+  const orders = (bench: FloatingBench): string[] => bench.orders.filter((order) => !order.startsWith('gate'));
 
   it('a macvlan is recreated when the name of its parent NIC has passed to another device', () => {
-    const { stand, macvlan, host } = benchWithMacvlan();
-    stand.netlinkWorkerIdle = false;
-    stand.orders.length = 0;
+    const { bench, macvlan, host } = benchWithMacvlan();
+    bench.netlinkWorkerIdle = false;
+    bench.orders.length = 0;
     host[macvlan] = { ...host[macvlan]!, below: 'lan9', addresses: [] };
-    stand.grant({ web: 5 });
-    expect(orders(stand).slice(0, 2)).toEqual([`delete-macvlan ${macvlan} `, `add-macvlan ${macvlan} `]);
+    bench.grant({ web: 5 });
+    expect(orders(bench).slice(0, 2)).toEqual([`delete-macvlan ${macvlan} `, `add-macvlan ${macvlan} `]);
   });
 
   it('a macvlan in use is brought up again at once if somebody sets it down', () => {
-    const { stand, macvlan, host } = benchWithMacvlan();
-    stand.grant({ web: 5 });
-    stand.pass(5000);
-    stand.netlinkWorkerIdle = false;
-    stand.orders.length = 0;
+    const { bench, macvlan, host } = benchWithMacvlan();
+    bench.grant({ web: 5 });
+    bench.pass(5000);
+    bench.netlinkWorkerIdle = false;
+    bench.orders.length = 0;
     host[macvlan] = { ...host[macvlan]!, admin: false };
-    stand.state.floating.lookAt = stand.now;
-    stand.wake();
-    expect(orders(stand)[0]).toBe(`set-link ${macvlan} `);
+    bench.state.floating.lookAt = bench.now;
+    bench.wake();
+    expect(orders(bench)[0]).toBe(`set-link ${macvlan} `);
   });
 });
 
@@ -101,12 +101,12 @@ it.each<[string, string, boolean]>([
 ])(
   'S13: after a restart, an address found on a macvlan is kept only if the MAC is right: it %s (seeds 208856, 209166)',
   (_, mac, stays) => {
-    const { stand, macvlan, host } = benchWithMacvlan();
+    const { bench, macvlan, host } = benchWithMacvlan();
     host[macvlan] = { ...host[macvlan]!, mac };
-    Object.assign(stand.state.floating.macvlans[macvlan]!, { settled: 0, change: 99 });
-    stand.netlinkWorkerIdle = false;
-    stand.orders.length = 0;
-    stand.grant({ web: 5 });
-    expect(!stand.orders.includes(`delete-address ${macvlan} ${FLOATING_V4}`)).toBe(stays);
+    Object.assign(bench.state.floating.macvlans[macvlan]!, { settled: 0, change: 99 });
+    bench.netlinkWorkerIdle = false;
+    bench.orders.length = 0;
+    bench.grant({ web: 5 });
+    expect(!bench.orders.includes(`delete-address ${macvlan} ${FLOATING_V4}`)).toBe(stays);
   },
 );
