@@ -21,7 +21,7 @@ import type { JournalEntry } from '../../../src/core/status.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
 import { FakeHealth } from './fake-health.js';
-import { makeArenaCluster, type ClusterMode } from './arena.js';
+import { makeCluster, type ClusterMode } from './simulation.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 
@@ -104,7 +104,7 @@ export class MembershipBench {
   }: MembershipBenchOptions = {}) {
     this.packages = packages;
     this.name = name;
-    const cluster = change(makeArenaCluster(mode, packages));
+    const cluster = change(makeCluster(mode, packages));
     this.env = {
       cluster,
       self: cluster.nodes.find((node) => node.name === name)!,

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { isViolation, runRandomFaults } from './random-faults.js';
-import type { ClusterMode } from './arena.js';
+import type { ClusterMode } from './simulation.js';
 import { repetitions } from '../../repetitions.js';
 import { SEED as from } from '../../seed.js';
 

@@ -13,7 +13,7 @@ import { nextRandom } from '../../../src/core/base/random.js';
 import { INITIAL_RUNNING_CONFIG } from '../../../src/core/configured/revision.js';
 import type { AcceptedHeartbeat, LocalPackageState, NodeEnvironment } from '../../../src/core/environment.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
-import type { Arena } from './arena.js';
+import type { MembershipSimulation } from './simulation.js';
 import { plantedBugs } from './planted-bugs.js';
 import { FakeHealth } from './fake-health.js';
 import { KEY_ID } from '../../no-cipher.js';
@@ -70,16 +70,16 @@ export class SimNode {
   #heldBeats: AcceptedHeartbeat[] = [];
 
   constructor(
-    readonly arena: Arena,
+    readonly simulation: MembershipSimulation,
     readonly name: string,
   ) {
-    this.cluster = arena.cluster;
-    this.rate = 1 + arena.pick([-1, 1, arena.uniform(-1, 1)]) * 0.001;
-    this.offset = arena.uniform(0, 1e6);
+    this.cluster = simulation.cluster;
+    this.rate = 1 + simulation.pick([-1, 1, simulation.uniform(-1, 1)]) * 0.001;
+    this.offset = simulation.uniform(0, 1e6);
   }
 
   get now(): Ms {
-    return this.offset + this.arena.t * this.rate;
+    return this.offset + this.simulation.t * this.rate;
   }
 
   get incarnation(): string {
@@ -90,7 +90,7 @@ export class SimNode {
 
   start(): void {
     if (this.up) return;
-    const { arena } = this;
+    const { simulation } = this;
     this.up = true;
     this.starts++;
     this.#queue = [];
@@ -101,7 +101,7 @@ export class SimNode {
     this.#busy = false;
     this.#halting.clear();
     this.moves.clear();
-    const random = { seed: Math.floor(arena.random() * 2 ** 31) };
+    const random = { seed: Math.floor(simulation.random() * 2 ** 31) };
     const self = this.cluster.nodes.find(({ name }) => name === this.name)!;
     this.env = {
       cluster: this.cluster,
@@ -121,23 +121,23 @@ export class SimNode {
       jobs: {},
     };
     this.health = new FakeHealth((to, parts) =>
-      arena.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
+      simulation.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
     );
     this.state = member.initialState(this.env, this.now);
     this.#syncJobs();
-    const hostUpMs = (arena.t - this.hostSince) * this.rate;
+    const hostUpMs = (simulation.t - this.hostSince) * this.rate;
     const durable: unknown = this.disk === null ? null : JSON.parse(JSON.stringify(this.disk));
     this.task(() => this.#handleInput({ kind: 'started', run: null, durable, damaged: false, hostUpMs }));
     this.#sendHeartbeats(this.starts);
   }
 
   crash(host: boolean, lost = false): void {
-    const { arena } = this;
+    const { simulation } = this;
     this.up = false;
     this.#queue = [];
     // A prefix of the unsynced writes may have reached the disk.
     for (const { record } of this.#pending) {
-      if (arena.random() < 0.5) this.disk = record;
+      if (simulation.random() < 0.5) this.disk = record;
       else break;
     }
     this.#pending = [];
@@ -145,19 +145,19 @@ export class SimNode {
       this.gateTill = 0;
       this.addresses = {};
       this.gateGeneration++;
-      this.hostSince = arena.t;
+      this.hostSince = simulation.t;
     }
     if (lost)
       this.disk = plantedBugs.has('storage-id') && this.disk ? { ...BLANK_DISK, storageId: this.disk.storageId } : null;
-    arena.checkHolders(this);
+    simulation.checkHolders(this);
   }
 
   pause(forMs: Ms): void {
-    this.pausedTill = Math.max(this.pausedTill, this.arena.t + forMs);
+    this.pausedTill = Math.max(this.pausedTill, this.simulation.t + forMs);
   }
 
   unpause(): void {
-    this.pausedTill = Math.min(this.pausedTill, this.arena.t);
+    this.pausedTill = Math.min(this.pausedTill, this.simulation.t);
   }
 
   task(task: Task): void {
@@ -169,17 +169,18 @@ export class SimNode {
     if (this.#running || this.#queue.length === 0) return;
     this.#running = true;
     const { starts } = this;
-    this.arena.after(this.arena.uniform(0.01, 0.1), () => this.#loop(starts));
+    this.simulation.after(this.simulation.uniform(0.01, 0.1), () => this.#loop(starts));
   }
 
   #loop(start: number): void {
-    const { arena } = this;
+    const { simulation } = this;
     if (!this.up || start !== this.starts) return;
-    if (arena.microPauses > 0 && arena.random() < arena.microPauses) this.pause(Math.exp(arena.uniform(2, 8.3)));
-    if (this.pausedTill > arena.t) {
-      const from = arena.t;
-      arena.at(this.pausedTill, () => {
-        const slept = arena.t - from;
+    if (simulation.microPauses > 0 && simulation.random() < simulation.microPauses)
+      this.pause(Math.exp(simulation.uniform(2, 8.3)));
+    if (this.pausedTill > simulation.t) {
+      const from = simulation.t;
+      simulation.at(this.pausedTill, () => {
+        const slept = simulation.t - from;
         if (this.up && start === this.starts && slept > 100)
           this.#queue.unshift(() => this.#handleInput({ kind: 'stalled', forMs: slept * this.rate }));
         this.#loop(start);
@@ -193,9 +194,9 @@ export class SimNode {
 
   /** Simulates the periodic heartbeat of the health stage. */
   #sendHeartbeats(start: number): void {
-    const { arena } = this;
+    const { simulation } = this;
     if (!this.up || start !== this.starts) return;
-    const { heartbeatMs } = arena.cluster.timing;
+    const { heartbeatMs } = simulation.cluster.timing;
     this.task(() => {
       for (const { name } of this.cluster.nodes) {
         if (name === this.name || this.now - (this.health.spokeAt[name] ?? -1e15) < heartbeatMs * 0.9) continue;
@@ -203,7 +204,7 @@ export class SimNode {
         this.health.send(name, this.health.words);
       }
     });
-    arena.after(heartbeatMs / this.rate, () => this.#sendHeartbeats(start));
+    simulation.after(heartbeatMs / this.rate, () => this.#sendHeartbeats(start));
   }
 
   receive(from: string, { start, digest, parts }: Datagram): void {
@@ -226,22 +227,22 @@ export class SimNode {
   // --- The membership stage
 
   #handleInput(input: Input): void {
-    const { env, state, arena, now } = this;
-    const { nodeTimeoutMs } = arena.cluster.timing;
+    const { env, state, simulation, now } = this;
+    const { nodeTimeoutMs } = simulation.cluster.timing;
     for (const [name, peer] of Object.entries(this.health.peers)) {
       const silentMs = now - peer.heardAt;
-      if (arena.left.has(name)) peer.health = 'left';
+      if (simulation.left.has(name)) peer.health = 'left';
       else peer.health = silentMs >= nodeTimeoutMs ? 'lost' : silentMs >= nodeTimeoutMs / 2 ? 'suspect' : 'alive';
     }
     env.heard.push(...this.#heldBeats.splice(0));
     const out: Action[] = [];
-    const before = arena.roleOf(this);
+    const before = simulation.roleOf(this);
     member.handleInput({ env, state, now, health: this.health, out, coordinatorWork: () => 'none' }, input);
     env.heard.length = 0;
-    if (before !== state.election.role) arena.roleChanged(this, before);
-    arena.trackClusterStates(this);
+    if (before !== state.election.role) simulation.roleChanged(this, before);
+    simulation.trackClusterStates(this);
     this.#place(out);
-    arena.trackClusterStates(this);
+    simulation.trackClusterStates(this);
     this.#perform(out);
     this.#reconcile();
     this.#armWake();
@@ -249,11 +250,11 @@ export class SimNode {
 
   #armWake(): void {
     const dueAt = member.deadline(this.env, this.state);
-    const at = Math.max(this.arena.t, (dueAt - this.offset) / this.rate) + 0.001;
+    const at = Math.max(this.simulation.t, (dueAt - this.offset) / this.rate) + 0.001;
     if (at === this.#wakeAt || dueAt === Infinity) return;
     this.#wakeAt = at;
     const { starts } = this;
-    this.arena.at(at, () => {
+    this.simulation.at(at, () => {
       if (!this.up || starts !== this.starts || this.#wakeAt !== at) return;
       this.#wakeAt = Infinity;
       this.task(() => this.#handleInput({ kind: 'woke' }));
@@ -261,29 +262,32 @@ export class SimNode {
   }
 
   #perform(actions: Action[]): void {
-    const { arena, starts } = this;
+    const { simulation, starts } = this;
     for (const action of actions) {
       if (action.kind === 'store') this.#store(action.id, action.record as DurableRecord);
       else if (action.kind === 'ask-arbiter')
-        arena.askArbiter(this, action.request, action.withinMs / this.rate, (answer) => {
+        simulation.askArbiter(this, action.request, action.withinMs / this.rate, (answer) => {
           if (this.up && starts === this.starts)
             this.task(() => this.#handleInput({ kind: 'arbiter-answered', id: action.id, answer }));
         });
-      else if (action.kind === 'journal') arena.journal(this, action.entry);
+      else if (action.kind === 'journal') simulation.journal(this, action.entry);
     }
   }
 
   #store(id: number, record: DurableRecord): void {
-    const { arena, starts } = this;
-    const failed = arena.t < arena.diskFullTill && arena.diskFull === this.name;
+    const { simulation, starts } = this;
+    const failed = simulation.t < simulation.diskFullTill && simulation.diskFull === this.name;
     const entry = { id, record, failed };
     this.#pending.push(entry);
-    const slow = !arena.healed && arena.random() < arena.slowDisks;
-    this.#syncedAt = Math.max(this.#syncedAt, arena.t + (slow ? arena.uniform(50, 1500) : arena.uniform(0.2, 8)));
+    const slow = !simulation.healed && simulation.random() < simulation.slowDisks;
+    this.#syncedAt = Math.max(
+      this.#syncedAt,
+      simulation.t + (slow ? simulation.uniform(50, 1500) : simulation.uniform(0.2, 8)),
+    );
     // This planted bug makes the disk acknowledge a write before it is stored.
     const isFalse = plantedBugs.has('sync');
-    if (isFalse) arena.at(this.#syncedAt + 500, () => this.#write(entry));
-    arena.at(this.#syncedAt, () => {
+    if (isFalse) simulation.at(this.#syncedAt + 500, () => this.#write(entry));
+    simulation.at(this.#syncedAt, () => {
       if (!this.up || starts !== this.starts || !this.#pending.includes(entry)) return;
       if (!isFalse) this.#write(entry);
       const failure = { code: 'ENOSPC', text: 'No space left on device' };
@@ -300,11 +304,11 @@ export class SimNode {
   // --- Placement: packages go to any node that answers, and are moved at random
 
   #place(out: Action[]): void {
-    const { env, state, now, arena } = this;
+    const { env, state, now, simulation } = this;
     const document = member.changeableClusterState(env, state, now);
     if (document === null || state.election.role !== 'coordinator') return;
     const { answered } = state.election;
-    const { heartbeatMs } = arena.cluster.timing;
+    const { heartbeatMs } = simulation.cluster.timing;
     const good = this.cluster.nodes
       .map(({ name }) => name)
       .filter((name) => name === this.name || now - (answered[name]?.at ?? -1e15) < 2 * heartbeatMs);
@@ -313,15 +317,15 @@ export class SimNode {
       const isFree = member.isPackageReleasedByOwner(env, state, now, name);
       if (isFree && (node === null || node !== this.name || ordered === 'halt')) {
         const choice = good.filter((it) => it !== node);
-        placements[name] = { node: arena.pick(choice.length > 0 ? choice : good), state: 'run' };
+        placements[name] = { node: simulation.pick(choice.length > 0 ? choice : good), state: 'run' };
         this.moves.delete(name);
       } else if (this.moves.has(name) && ordered === 'run' && good.length > 1) {
         placements[name] = { node, state: 'halt' };
         this.moves.delete(name);
       }
     }
-    const isOrdered = document.orders.removedNodes.join() === arena.removed.join();
-    const orders = { ...document.orders, removedNodes: [...arena.removed] };
+    const isOrdered = document.orders.removedNodes.join() === simulation.removed.join();
+    const orders = { ...document.orders, removedNodes: [...simulation.removed] };
     if (isOrdered && Object.keys(placements).length === 0) return;
     member.proposeStateChange(env, state, now, { placements, ...(!isOrdered && { orders }) }, 'placed', out);
   }
@@ -329,7 +333,7 @@ export class SimNode {
   // --- Address ownership and the gate
 
   #syncJobs(): void {
-    for (const name of this.arena.packages) {
+    for (const name of this.simulation.packages) {
       const epoch = this.addresses[name];
       const known = this.env.jobs[name];
       const job: LocalPackageState = {
@@ -367,7 +371,7 @@ export class SimNode {
   }
 
   #reconcile(): void {
-    const { arena, env, state, now } = this;
+    const { simulation, env, state, now } = this;
     const end = member.leaseEnd(env, state, now);
     const may = member.packagesAllowedToServe(env, state, now);
     for (const [name, epoch] of Object.entries(this.addresses)) {
@@ -375,7 +379,7 @@ export class SimNode {
         if (this.#halting.has(name)) continue;
         this.#halting.add(name);
         const { starts } = this;
-        arena.after(arena.uniform(0, 120), () => {
+        simulation.after(simulation.uniform(0, 120), () => {
           if (this.up && starts === this.starts) this.task(() => this.#halted(name, epoch));
         });
       } else if (end !== null && (may[name] === undefined || compareVersions(may[name], epoch) !== 0)) {
@@ -383,13 +387,13 @@ export class SimNode {
         this.#setJob(name, 'halted', null);
       }
     }
-    arena.checkHolders(this);
+    simulation.checkHolders(this);
     if (end === null) {
       for (const name of Object.keys(this.addresses)) {
         delete this.addresses[name];
         this.#setJob(name, this.env.jobs[name]?.state === 'running' ? 'suspended' : 'halted', null);
       }
-      arena.checkHolders(this);
+      simulation.checkHolders(this);
       return;
     }
     if (this.#busy) return;
@@ -414,26 +418,27 @@ export class SimNode {
     if (now === undefined || compareVersions(now, epoch) !== 0 || !this.#isStopping(name)) return;
     delete this.addresses[name];
     this.#setJob(name, 'halted', null);
-    this.arena.checkHolders(this);
+    this.simulation.checkHolders(this);
     this.#armWake();
   }
 
   #arm(): void {
-    this.#token = this.arena.t + this.arena.cluster.timing.renewLateMaxMs / this.rate + this.arena.uniform(0, 1);
+    this.#token =
+      this.simulation.t + this.simulation.cluster.timing.renewLateMaxMs / this.rate + this.simulation.uniform(0, 1);
   }
 
   #check(): void {
     const end = member.leaseEnd(this.env, this.state, this.now);
     const may = member.packagesAllowedToServe(this.env, this.state, this.now);
-    const left = (end ?? 0) - this.now - this.arena.cluster.timing.renewLateMaxMs - 2;
+    const left = (end ?? 0) - this.now - this.simulation.cluster.timing.renewLateMaxMs - 2;
     this.#plan = end !== null && left > 0 ? { may, left, end } : null;
   }
 
   #act(): void {
-    const { arena } = this;
+    const { simulation } = this;
     if (this.#plan === null) return;
-    if (arena.t >= this.#token) {
-      arena.count('token-refusals');
+    if (simulation.t >= this.#token) {
+      simulation.count('token-refusals');
       this.#plan = null;
       return;
     }
@@ -448,15 +453,15 @@ export class SimNode {
       this.#setJob(name, 'running', epoch);
     }
     this.gateDigest = this.cluster.digest;
-    this.gateTill = arena.t + left / this.rate + arena.uniform(0, arena.cluster.timing.marginMs - 1);
+    this.gateTill = simulation.t + left / this.rate + simulation.uniform(0, simulation.cluster.timing.marginMs - 1);
     const generation = ++this.gateGeneration;
     this.#wroteEnd = { start: this.starts, generation, end };
-    arena.at(this.gateTill + 0.001, () => {
-      if (generation === this.gateGeneration) arena.checkHolders(this);
+    simulation.at(this.gateTill + 0.001, () => {
+      if (generation === this.gateGeneration) simulation.checkHolders(this);
     });
-    arena.checkHolders(this);
-    arena.checkSingleConfig();
-    for (const [name, epoch] of Object.entries(may)) arena.served(this, name, epoch);
+    simulation.checkHolders(this);
+    simulation.checkSingleConfig();
+    for (const [name, epoch] of Object.entries(may)) simulation.served(this, name, epoch);
   }
 
   #verify(): void {
@@ -466,7 +471,7 @@ export class SimNode {
       this.addresses = {};
       this.gateGeneration++;
       this.#syncJobs();
-      this.arena.checkHolders(this);
+      this.simulation.checkHolders(this);
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Scenarios of voter changes that random faults rarely or never produce. They run in the `Arena`, which checks the
+ * Scenarios of voter changes that random faults rarely or never produce. They run in the `MembershipSimulation`, which checks the
  * invariants.
  */
 import { afterEach, describe, expect, test, vi } from 'vitest';
@@ -10,7 +10,7 @@ import { plantedBugs, type PlantedBug } from './planted-bugs.js';
 import type { SimNode } from './sim-node.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, makeVersion, voter } from './bench.js';
 import { isViolation } from './random-faults.js';
-import { Arena, type ArenaOptions, type ClusterMode } from './arena.js';
+import { MembershipSimulation, type SimulationOptions, type ClusterMode } from './simulation.js';
 
 vi.mock('../../../src/core/membership/voters/quorum.js', async (original) => {
   const real = await original<typeof quorum>();
@@ -29,30 +29,30 @@ const SEEDS = Array.from({ length: 3 }, (_, i) => i + 1);
 
 afterEach(() => plantedBugs.clear());
 
-function begin(seed: number, mode: ClusterMode, options: ArenaOptions = {}): Arena {
-  return new Arena(seed, { mode, calm: true, packages: ['web'], ...options });
+function begin(seed: number, mode: ClusterMode, options: SimulationOptions = {}): MembershipSimulation {
+  return new MembershipSimulation(seed, { mode, calm: true, packages: ['web'], ...options });
 }
 
 /** Runs a cluster until its first package placement. */
-function running(seed: number, mode: ClusterMode): Arena {
-  const arena = begin(seed, mode);
-  arena.runUntil(4000);
-  expect(arena.runsAll()).toBe(true);
-  return arena;
+function running(seed: number, mode: ClusterMode): MembershipSimulation {
+  const simulation = begin(seed, mode);
+  simulation.runUntil(4000);
+  expect(simulation.runsAll()).toBe(true);
+  return simulation;
 }
 
 function stored(name: string, document: ClusterState): DurableRecord {
   return { storageId: STORAGE_IDS[name]!, term: document.version.term, votedFor: null, document };
 }
 
-function cutApart(arena: Arena, ...groups: string[][]): void {
+function cutApart(simulation: MembershipSimulation, ...groups: string[][]): void {
   for (const one of groups)
     for (const other of groups)
-      if (one !== other) for (const a of one) for (const b of other) arena.cut.add(`${a}>${b}`);
+      if (one !== other) for (const a of one) for (const b of other) simulation.cut.add(`${a}>${b}`);
 }
 
-function others(arena: Arena, ...but: (SimNode | undefined)[]): SimNode[] {
-  return arena.nodes.filter((node) => !but.includes(node));
+function others(simulation: MembershipSimulation, ...but: (SimNode | undefined)[]): SimNode[] {
+  return simulation.nodes.filter((node) => !but.includes(node));
 }
 
 function votersAt(node: SimNode): string {
@@ -66,11 +66,11 @@ function votersAt(node: SimNode): string {
 }
 
 /** Runs until the condition holds, for at most `withinMs`, and returns the time at which it held. */
-function until(arena: Arena, isSo: () => boolean, withinMs: number): number {
-  const end = arena.t + withinMs;
-  while (!isSo() && arena.t < end) arena.runUntil(arena.t + 10);
+function until(simulation: MembershipSimulation, isSo: () => boolean, withinMs: number): number {
+  const end = simulation.t + withinMs;
+  while (!isSo() && simulation.t < end) simulation.runUntil(simulation.t + 10);
   expect(isSo()).toBe(true);
-  return arena.t;
+  return simulation.t;
 }
 
 describe.each(SEEDS)('voter changes, seed %i', (seed) => {
@@ -88,144 +88,148 @@ describe.each(SEEDS)('voter changes, seed %i', (seed) => {
       'gamma',
     ]);
     const disks = { beta: stored('beta', joint), gamma: stored('gamma', joint), delta: stored('delta', final) };
-    const arena = begin(seed, 'n4', { disks, off: ['alpha'] });
-    until(arena, () => arena.coordinator() !== undefined, 4000);
-    expect(arena.coordinator()?.name).toBe('delta');
-    until(arena, () => arena.runsAll(), 2000);
+    const simulation = begin(seed, 'n4', { disks, off: ['alpha'] });
+    until(simulation, () => simulation.coordinator() !== undefined, 4000);
+    expect(simulation.coordinator()?.name).toBe('delta');
+    until(simulation, () => simulation.runsAll(), 2000);
     // The state that only delta had was not lost: web runs where the final cluster state placed it.
-    expect(arena.holder('web')).toBe('gamma');
+    expect(simulation.holder('web')).toBe('gamma');
     // Node delta adds itself to the voters again.
-    until(arena, () => votersAt(arena.node('delta')) === 'beta delta gamma', 4000);
+    until(simulation, () => votersAt(simulation.node('delta')) === 'beta delta gamma', 4000);
   });
 
   test('S1, E8: the cluster recovers safely if the voters change while an unreachable active node still has a lease and the coordinator then dies', () => {
-    const arena = running(seed, 'n4');
-    const coordinator = arena.coordinator()!;
-    const next = others(arena, coordinator)[0]!;
-    if (arena.holder('web') === coordinator.name) coordinator.moves.add('web');
-    arena.runUntil(5000);
-    const holder = arena.node(arena.holder('web')!);
+    const simulation = running(seed, 'n4');
+    const coordinator = simulation.coordinator()!;
+    const next = others(simulation, coordinator)[0]!;
+    if (simulation.holder('web') === coordinator.name) coordinator.moves.add('web');
+    simulation.runUntil(5000);
+    const holder = simulation.node(simulation.holder('web')!);
     expect(holder).not.toBe(coordinator);
     // The active node has announced that it is leaving but keeps serving. It is cut off as it loses its vote, so its
     // lease outlives its vote.
-    arena.left.add(holder.name);
-    arena.atJoint = () =>
+    simulation.left.add(holder.name);
+    simulation.atJoint = () =>
       cutApart(
-        arena,
+        simulation,
         [holder.name],
-        others(arena, holder).map(({ name }) => name),
+        others(simulation, holder).map(({ name }) => name),
       );
-    until(arena, () => !votersAt(coordinator).includes(holder.name), 1500);
-    expect(arena.holder('web')).toBe(holder.name);
+    until(simulation, () => !votersAt(coordinator).includes(holder.name), 1500);
+    expect(simulation.holder('web')).toBe(holder.name);
     coordinator.crash(true);
-    arena.runUntil(arena.t + 4000);
-    expect(arena.coordinator()).toBeDefined();
+    simulation.runUntil(simulation.t + 4000);
+    expect(simulation.coordinator()).toBeDefined();
     expect(next.up).toBe(true);
-    expect(arena.runsAll()).toBe(true);
+    expect(simulation.runsAll()).toBe(true);
   });
 
   test.each([0.5, 4, 12, 30])(
     'V3: the next coordinator completes the voter change if the first dies %d ms after proposing the joint state',
     (ms) => {
-      const arena = running(seed, 'n4');
-      const first = arena.coordinator()!;
-      arena.atJoint = () => arena.after(ms, () => first.crash(true));
-      const lost = others(arena, first)[0]!;
+      const simulation = running(seed, 'n4');
+      const first = simulation.coordinator()!;
+      simulation.atJoint = () => simulation.after(ms, () => first.crash(true));
+      const lost = others(simulation, first)[0]!;
       lost.crash(true);
-      until(arena, () => !first.up, 4000);
+      until(simulation, () => !first.up, 4000);
       // With two of four nodes up, no coordinator can be elected until one of the others is back.
-      arena.runUntil(arena.t + 1000);
+      simulation.runUntil(simulation.t + 1000);
       lost.start();
-      until(arena, () => arena.coordinator() !== undefined && arena.runsAll(), 6000);
-      const three = others(arena, first)
+      until(simulation, () => simulation.coordinator() !== undefined && simulation.runsAll(), 6000);
+      const three = others(simulation, first)
         .map(({ name }) => name)
         .sort()
         .join(' ');
-      until(arena, () => votersAt(arena.coordinator() ?? first) === three, 5000);
+      until(simulation, () => votersAt(simulation.coordinator() ?? first) === three, 5000);
       first.start();
-      until(arena, () => votersAt(arena.coordinator() ?? lost).split(' ').length === 4, 5000);
+      until(simulation, () => votersAt(simulation.coordinator() ?? lost).split(' ').length === 4, 5000);
     },
   );
 
   test('with two nodes and an arbiter, the survivor keeps serving after losing its peer and then the arbiter, and the peer waits if it restarts alone', () => {
-    const arena = running(seed, 'k2');
-    const survivor = arena.coordinator()!;
-    const [lost] = others(arena, survivor) as [SimNode];
+    const simulation = running(seed, 'k2');
+    const survivor = simulation.coordinator()!;
+    const [lost] = others(simulation, survivor) as [SimNode];
     lost.crash(true);
-    until(arena, () => votersAt(survivor) === survivor.name, 4000);
-    arena.runUntil(arena.t + 1000);
-    arena.arbiter.up = false;
-    const { stat } = arena;
+    until(simulation, () => votersAt(survivor) === survivor.name, 4000);
+    simulation.runUntil(simulation.t + 1000);
+    simulation.arbiter.up = false;
+    const { stat } = simulation;
     const overs = stat['lease'];
-    arena.runUntil(arena.t + 5000);
-    expect(arena.holder('web')).toBe(survivor.name);
+    simulation.runUntil(simulation.t + 5000);
+    expect(simulation.holder('web')).toBe(survivor.name);
     expect(stat['lease']).toBe(overs);
     survivor.crash(true);
     lost.start();
-    arena.runUntil(arena.t + 15_000);
-    expect(arena.coordinator()).toBeUndefined();
+    simulation.runUntil(simulation.t + 15_000);
+    expect(simulation.coordinator()).toBeUndefined();
     // The arbiter tells the node who has the newest cluster state, but cannot replace that node.
-    arena.arbiter.up = true;
-    arena.runUntil(arena.t + 15_000);
-    expect(arena.coordinator()).toBeUndefined();
+    simulation.arbiter.up = true;
+    simulation.runUntil(simulation.t + 15_000);
+    expect(simulation.coordinator()).toBeUndefined();
     expect(votersAt(lost)).toBe(survivor.name);
     survivor.start();
     until(
-      arena,
-      () => arena.runsAll() && votersAt(arena.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta`,
+      simulation,
+      () => simulation.runsAll() && votersAt(simulation.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta`,
       15_000,
     );
   });
 
   test('if the arbiter dies before the surviving node is committed as the sole voter, service stops until the arbiter is back', () => {
-    const arena = running(seed, 'k2');
-    const survivor = arena.coordinator()!;
-    others(arena, survivor)[0]!.crash(true);
-    until(arena, () => arena.runsAll() && arena.coordinator() === survivor, 3000);
-    arena.atJoint = () => (arena.arbiter.up = false);
-    until(arena, () => !arena.arbiter.up, 3000);
-    arena.runUntil(arena.t + 2000);
-    expect(arena.coordinator()).toBeUndefined();
-    expect(arena.runsAll()).toBe(false);
-    arena.arbiter.up = true;
-    until(arena, () => arena.runsAll(), 12_000);
-    until(arena, () => votersAt(survivor) === survivor.name, 5000);
+    const simulation = running(seed, 'k2');
+    const survivor = simulation.coordinator()!;
+    others(simulation, survivor)[0]!.crash(true);
+    until(simulation, () => simulation.runsAll() && simulation.coordinator() === survivor, 3000);
+    simulation.atJoint = () => (simulation.arbiter.up = false);
+    until(simulation, () => !simulation.arbiter.up, 3000);
+    simulation.runUntil(simulation.t + 2000);
+    expect(simulation.coordinator()).toBeUndefined();
+    expect(simulation.runsAll()).toBe(false);
+    simulation.arbiter.up = true;
+    until(simulation, () => simulation.runsAll(), 12_000);
+    until(simulation, () => votersAt(survivor) === survivor.name, 5000);
   });
 
   test('A6, V4: an arbiter that is wiped and recreated during a voter change becomes a voter again, and no state is lost', () => {
-    const arena = running(seed, 'k4');
-    const before = arena.arbiter.record!.storageId;
-    arena.atJoint = () => (arena.arbiter.record = null);
-    const [lost] = others(arena, arena.coordinator()) as [SimNode];
+    const simulation = running(seed, 'k4');
+    const before = simulation.arbiter.record!.storageId;
+    simulation.atJoint = () => (simulation.arbiter.record = null);
+    const [lost] = others(simulation, simulation.coordinator()) as [SimNode];
     lost.crash(true);
-    until(arena, () => arena.arbiter.record?.storageId !== before, 5000);
-    until(arena, () => votersAt(arena.coordinator()!).split(' ').length === 3, 5000);
+    until(simulation, () => simulation.arbiter.record?.storageId !== before, 5000);
+    until(simulation, () => votersAt(simulation.coordinator()!).split(' ').length === 3, 5000);
     lost.start();
-    until(arena, () => votersAt(arena.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta delta gamma`, 5000);
-    const { document } = arena.coordinator()!.state.record;
+    until(
+      simulation,
+      () => votersAt(simulation.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta delta gamma`,
+      5000,
+    );
+    const { document } = simulation.coordinator()!.state.record;
     const listed = document!.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
-    expect(listed?.storageId).toBe(arena.arbiter.record!.storageId);
+    expect(listed?.storageId).toBe(simulation.arbiter.record!.storageId);
     expect(listed?.storageId).not.toBe(before);
-    expect(arena.runsAll()).toBe(true);
+    expect(simulation.runsAll()).toBe(true);
   });
 
   test('S12: when nodes switch to a new configuration file one by one, the two files never serve at once and downtime is under two seconds', () => {
-    const arena = running(seed, 'n3');
-    arena.file(['alpha', 'beta', 'gamma', 'delta']);
-    arena.node('delta').start();
+    const simulation = running(seed, 'n3');
+    simulation.file(['alpha', 'beta', 'gamma', 'delta']);
+    simulation.node('delta').start();
     let downMs = 0;
     for (const name of ['alpha', 'beta', 'gamma']) {
-      const node = arena.node(name);
+      const node = simulation.node(name);
       node.crash(false);
-      node.cluster = arena.cluster;
-      arena.after(300, () => node.start());
+      node.cluster = simulation.cluster;
+      simulation.after(300, () => node.start());
       for (let i = 0; i < 600; i++) {
-        arena.runUntil(arena.t + 10);
-        if (!arena.runsAll()) downMs += 10;
+        simulation.runUntil(simulation.t + 10);
+        if (!simulation.runsAll()) downMs += 10;
       }
     }
     expect(downMs).toBeLessThan(2000);
-    expect(votersAt(arena.coordinator()!)).toBe('alpha beta delta gamma');
+    expect(votersAt(simulation.coordinator()!)).toBe('alpha beta delta gamma');
   });
 });
 
@@ -246,24 +250,24 @@ function caught(plant: PlantedBug | null, scenario: (seed: number) => void): str
 
 /** Two of five nodes are lost. While the coordinator changes the voters, a partition leaves it with only one other node. */
 function halves(seed: number): void {
-  const arena = begin(seed, 'n5');
-  arena.runUntil(4000);
-  const first = arena.coordinator()!;
-  const [stays, goes, ...lost] = others(arena, first) as [SimNode, SimNode, SimNode, SimNode];
+  const simulation = begin(seed, 'n5');
+  simulation.runUntil(4000);
+  const first = simulation.coordinator()!;
+  const [stays, goes, ...lost] = others(simulation, first) as [SimNode, SimNode, SimNode, SimNode];
   for (const node of lost) node.crash(true);
-  arena.atJoint = () => {
+  simulation.atJoint = () => {
     cutApart(
-      arena,
+      simulation,
       [first.name, stays.name],
       [goes, ...lost].map(({ name }) => name),
     );
     for (const node of lost) node.start();
   };
-  arena.runUntil(12_000);
+  simulation.runUntil(12_000);
   first.moves.add('web');
-  arena.runUntil(16_000);
-  arena.cut.clear();
-  arena.runUntil(20_000);
+  simulation.runUntil(16_000);
+  simulation.cut.clear();
+  simulation.runUntil(20_000);
 }
 
 /**
@@ -271,17 +275,17 @@ function halves(seed: number): void {
  * change.
  */
 function stale(seed: number): void {
-  const arena = running(seed, 'n3');
-  const first = arena.coordinator()!;
-  const [witness, cutOff] = others(arena, first) as [SimNode, SimNode];
-  cutApart(arena, [cutOff.name], [first.name, witness.name]);
+  const simulation = running(seed, 'n3');
+  const first = simulation.coordinator()!;
+  const [witness, cutOff] = others(simulation, first) as [SimNode, SimNode];
+  cutApart(simulation, [cutOff.name], [first.name, witness.name]);
   first.moves.add('web');
-  arena.runUntil(7000);
-  arena.cut.clear();
+  simulation.runUntil(7000);
+  simulation.cut.clear();
   first.crash(true);
   // The pause makes the node with the stale state campaign first.
   witness.pause(900);
-  arena.runUntil(10_000);
+  simulation.runUntil(10_000);
 }
 
 /**
@@ -291,16 +295,16 @@ function stale(seed: number): void {
 function forgetful(seed: number): void {
   const first = makeClusterState(makeVersion(0, 0));
   const disks = Object.fromEntries(['alpha', 'beta', 'gamma'].map((name) => [name, stored(name, first)]));
-  const arena = begin(seed, 'n3', { disks });
-  cutApart(arena, ['gamma'], ['alpha', 'beta']);
-  arena.runUntil(4000);
-  arena.node('beta').crash(true, true);
-  arena.node('alpha').crash(true);
-  arena.cut.clear();
-  arena.after(100, () => arena.node('beta').start());
-  arena.runUntil(9000);
-  arena.node('alpha').start();
-  arena.runUntil(12_000);
+  const simulation = begin(seed, 'n3', { disks });
+  cutApart(simulation, ['gamma'], ['alpha', 'beta']);
+  simulation.runUntil(4000);
+  simulation.node('beta').crash(true, true);
+  simulation.node('alpha').crash(true);
+  simulation.cut.clear();
+  simulation.after(100, () => simulation.node('beta').start());
+  simulation.runUntil(9000);
+  simulation.node('alpha').start();
+  simulation.runUntil(12_000);
 }
 
 /**
@@ -308,18 +312,18 @@ function forgetful(seed: number): void {
  * asks for the vote again.
  */
 function revoting(seed: number): void {
-  const arena = running(seed, 'n3');
-  const first = arena.coordinator()!;
+  const simulation = running(seed, 'n3');
+  const first = simulation.coordinator()!;
   first.crash(true);
-  arena.atElection = (elected) => {
-    arena.atElection = null;
-    const [voting] = others(arena, first, elected) as [SimNode];
-    cutApart(arena, [elected.name], [first.name, voting.name]);
+  simulation.atElection = (elected) => {
+    simulation.atElection = null;
+    const [voting] = others(simulation, first, elected) as [SimNode];
+    cutApart(simulation, [elected.name], [first.name, voting.name]);
     voting.crash(false);
-    arena.after(5, () => voting.start());
+    simulation.after(5, () => voting.start());
     first.start();
   };
-  arena.runUntil(12_000);
+  simulation.runUntil(12_000);
 }
 
 describe('the invariant checks detect planted bugs', () => {

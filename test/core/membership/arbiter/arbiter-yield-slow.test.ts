@@ -6,92 +6,95 @@ import { describe, expect, test } from 'vitest';
 import { wouldArbiterGrantVote } from '../../../../src/core/membership/arbiter/arbiter.js';
 import type { SimNode } from '../sim-node.js';
 import { makeClusterState, MembershipBench, makeVersion, voter } from '../bench.js';
-import { Arena, type ClusterMode } from '../arena.js';
+import { MembershipSimulation, type ClusterMode } from '../simulation.js';
 
-function running(mode: ClusterMode, seed: number): { arena: Arena; first: SimNode; others: SimNode[] } {
-  const arena = new Arena(seed, { mode, calm: true, packages: ['web'] });
-  arena.runUntil(6000);
-  expect(arena.runsAll()).toBe(true);
-  const first = arena.coordinator()!;
-  return { arena, first, others: arena.nodes.filter((node) => node !== first) };
+function running(
+  mode: ClusterMode,
+  seed: number,
+): { simulation: MembershipSimulation; first: SimNode; others: SimNode[] } {
+  const simulation = new MembershipSimulation(seed, { mode, calm: true, packages: ['web'] });
+  simulation.runUntil(6000);
+  expect(simulation.runsAll()).toBe(true);
+  const first = simulation.coordinator()!;
+  return { simulation, first, others: simulation.nodes.filter((node) => node !== first) };
 }
 
 /** Partitions the nodes in `side` from all other nodes. Every node still reaches the arbiter. */
-function apart(arena: Arena, side: readonly SimNode[]): void {
+function apart(simulation: MembershipSimulation, side: readonly SimNode[]): void {
   for (const one of side)
-    for (const other of arena.nodes.filter((node) => !side.includes(node)))
-      arena.cut.add(`${one.name}>${other.name}`).add(`${other.name}>${one.name}`);
+    for (const other of simulation.nodes.filter((node) => !side.includes(node)))
+      simulation.cut.add(`${one.name}>${other.name}`).add(`${other.name}>${one.name}`);
 }
 
 describe.each([1, 2, 3])('seed %i', (seed) => {
   test.each(['a2', 'k2', 'd2'] as const)(
     'after a partition, the node that reaches clients takes over and keeps serving (mode %s)',
     (mode) => {
-      const { arena, first, others } = running(mode, seed);
+      const { simulation, first, others } = running(mode, seed);
       const [other] = others;
       first.health.reach = 'none';
-      apart(arena, [first]);
-      arena.runUntil(arena.t + 2500);
-      expect(arena.holder('web')).toBe(other!.name);
-      const ends = arena.stat['lease'];
-      for (const end = arena.t + 15_000; arena.t < end; arena.runUntil(arena.t + 100))
-        expect(arena.holder('web')).toBe(other!.name);
-      expect(arena.stat['lease']).toBe(ends);
+      apart(simulation, [first]);
+      simulation.runUntil(simulation.t + 2500);
+      expect(simulation.holder('web')).toBe(other!.name);
+      const ends = simulation.stat['lease'];
+      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+        expect(simulation.holder('web')).toBe(other!.name);
+      expect(simulation.stat['lease']).toBe(ends);
     },
   );
 
   test.each(['a2', 'k2', 'd2'] as const)(
     "a node that cannot reach clients does not win the arbiter's vote back after a restart (mode %s)",
     (mode) => {
-      const { arena, first, others } = running(mode, seed);
+      const { simulation, first, others } = running(mode, seed);
       first.health.reach = 'none';
-      apart(arena, [first]);
-      arena.runUntil(arena.t + 2500);
+      apart(simulation, [first]);
+      simulation.runUntil(simulation.t + 2500);
       first.crash(false);
       first.start();
       first.health.reach = 'none';
-      for (const end = arena.t + 15_000; arena.t < end; arena.runUntil(arena.t + 100))
-        expect(arena.holder('web')).toBe(others[0]!.name);
+      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+        expect(simulation.holder('web')).toBe(others[0]!.name);
     },
   );
 
   test.each(['a2', 'k2', 'd2'] as const)(
     'when neither partitioned node reaches clients, the first one that reaches them again serves (mode %s)',
     (mode) => {
-      const { arena, first, others } = running(mode, seed);
+      const { simulation, first, others } = running(mode, seed);
       const [other] = others;
-      for (const { health } of arena.nodes) health.reach = 'none';
-      apart(arena, [first]);
-      arena.runUntil(arena.t + 3000);
-      for (const end = arena.t + 6000; arena.t < end; arena.runUntil(arena.t + 100))
-        expect(arena.holder('web')).toBe(first.name);
+      for (const { health } of simulation.nodes) health.reach = 'none';
+      apart(simulation, [first]);
+      simulation.runUntil(simulation.t + 3000);
+      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+        expect(simulation.holder('web')).toBe(first.name);
       other!.health.reach = 'well';
-      arena.runUntil(arena.t + 3500);
-      expect(arena.holder('web')).toBe(other!.name);
+      simulation.runUntil(simulation.t + 3500);
+      expect(simulation.holder('web')).toBe(other!.name);
     },
   );
 
   test.each(['a4', 'k4', 'd4'] as const)(
     "two of four nodes that cannot reach clients leave the arbiter's vote to the other two (mode %s)",
     (mode) => {
-      const { arena, first, others } = running(mode, seed);
+      const { simulation, first, others } = running(mode, seed);
       const side = [first, others[0]!];
       for (const { health } of side) health.reach = 'none';
-      apart(arena, side);
-      arena.runUntil(arena.t + 4000);
-      expect(others.slice(1).map(({ name }) => name)).toContain(arena.holder('web'));
+      apart(simulation, side);
+      simulation.runUntil(simulation.t + 4000);
+      expect(others.slice(1).map(({ name }) => name)).toContain(simulation.holder('web'));
     },
   );
 
   test.each(['a2', 'k2', 'd2'] as const)(
     'a node whose peer is powered off keeps its lease even if it cannot reach clients (mode %s)',
     (mode) => {
-      const { arena, first, others } = running(mode, seed);
+      const { simulation, first, others } = running(mode, seed);
       others[0]!.crash(true);
-      arena.runUntil(arena.t + (seed === 1 ? 100 : 4000));
+      simulation.runUntil(simulation.t + (seed === 1 ? 100 : 4000));
       first.health.reach = 'none';
-      for (const end = arena.t + 6000; arena.t < end; arena.runUntil(arena.t + 50))
-        if (arena.t > 7200) expect(arena.holder('web')).toBe(first.name);
+      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 50))
+        if (simulation.t > 7200) expect(simulation.holder('web')).toBe(first.name);
     },
   );
 });

@@ -9,7 +9,7 @@ import * as member from '../../../../src/core/membership/member.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import { NEVER } from '../../../../src/core/membership/state.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
-import { Arena } from '../arena.js';
+import { MembershipSimulation } from '../simulation.js';
 
 const OVER_MS = 10_000;
 
@@ -128,12 +128,12 @@ test('a package is released for a new placement if the new configuration no long
 });
 
 test('P3: the first cluster state records how long leases of its configuration can run', () => {
-  const arena = new Arena(1, { mode: 'n3', calm: true, packages: ['web'] });
-  arena.runUntil(5000);
-  const { timing } = arena.cluster;
+  const simulation = new MembershipSimulation(1, { mode: 'n3', calm: true, packages: ['web'] });
+  simulation.runUntil(5000);
+  const { timing } = simulation.cluster;
   const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
-  for (const { state } of arena.nodes) expect(member.clusterState(state)).toMatchObject({ digest: 'd', overMs });
-  expect(arena.runsAll()).toBe(true);
+  for (const { state } of simulation.nodes) expect(member.clusterState(state)).toMatchObject({ digest: 'd', overMs });
+  expect(simulation.runsAll()).toBe(true);
 });
 
 test('S12: in a two-node cluster, a peer that sends heartbeats with a different configuration is not treated as dead', () => {

@@ -10,7 +10,7 @@ import { ARBITER_VOTER_NAME } from '../../../../src/core/membership/replication/
 import * as member from '../../../../src/core/membership/member.js';
 import { desiredVoters } from '../../../../src/core/membership/voters/voters.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
-import type { ClusterMode } from '../arena.js';
+import type { ClusterMode } from '../simulation.js';
 
 const OTHER = '9'.repeat(32);
 const names = (voters: readonly Voter[] | null): string | null =>

@@ -32,7 +32,7 @@ import { nextRandom } from '../../../src/core/base/random.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { CLUSTER_DEFAULTS, PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { claimNewestClusterState, plantedBugs } from './planted-bugs.js';
-import { SimulatedDiskArbiter } from './arena-disk.js';
+import { SimulatedDiskArbiter } from './simulated-disk.js';
 import { SimNode, type Datagram } from './sim-node.js';
 
 /**
@@ -52,7 +52,7 @@ const ADDRESS: PackageResource = {
 };
 const NAMES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta'];
 
-export interface ArenaOptions {
+export interface SimulationOptions {
   mode?: ClusterMode;
   /** Whether the only faults are those that the test injects. */
   calm?: boolean;
@@ -66,7 +66,7 @@ export interface ArenaOptions {
   tells?: boolean;
 }
 
-export function makeArenaCluster(
+export function makeCluster(
   mode: ClusterMode,
   packages: string[],
   names: string[] = NAMES.slice(0, Number(mode[1])),
@@ -104,7 +104,7 @@ interface Event {
   run: () => void;
 }
 
-export class Arena {
+export class MembershipSimulation {
   t = 0;
   healed = false;
   microPauses = 0;
@@ -155,13 +155,13 @@ export class Arena {
 
   constructor(
     readonly seed: number,
-    readonly options: ArenaOptions = {},
+    readonly options: SimulationOptions = {},
   ) {
     this.#random = { seed: Math.imul(seed, 7919) + 17 };
     this.mode = options.mode ?? this.pick(['n3', 'n3', 'n4', 'n5', 'a2', 'a2', 'k2', 'k2', 'a4', 'k4']);
     this.#disk = this.mode.startsWith('d') ? new SimulatedDiskArbiter(this) : null;
     this.packages = options.packages ?? this.pick([['web'], ['web', 'db'], ['web', 'db']]);
-    this.cluster = makeArenaCluster(this.mode, this.packages);
+    this.cluster = makeCluster(this.mode, this.packages);
     this.nodes = this.names.map((name) => new SimNode(this, name));
     for (const name of this.packages) {
       this.#holders[name] = new Set();
@@ -184,7 +184,7 @@ export class Arena {
   /** Creates a new configuration file with these nodes. Each node gets it when it is next restarted with that file. */
   file(names: string[]): void {
     const digest = `d${Number(this.cluster.digest.slice(1) || 0) + 1}`;
-    this.cluster = makeArenaCluster(this.mode, this.packages, names, digest);
+    this.cluster = makeCluster(this.mode, this.packages, names, digest);
     for (const name of names)
       if (!this.nodes.some((node) => node.name === name)) this.nodes.push(new SimNode(this, name));
   }

@@ -15,25 +15,27 @@ import {
   compareVersions,
   type ClusterState,
 } from '../../../src/core/membership/replication/cluster-state.js';
-import type { Arena } from './arena.js';
+import type { MembershipSimulation } from './simulation.js';
 
 /** One in this many reads or writes hangs for up to several seconds. */
 const HANG_ONE_IN = 60;
 
 export class SimulatedDiskArbiter {
-  readonly #arena: Arena;
+  readonly #simulation: MembershipSimulation;
   #storageId = '';
   #blocks: Record<string, ArbiterDiskBlock> = {};
   #documents: Record<string, ClusterState> = {};
   readonly #busy = new Set<string>();
 
-  constructor(arena: Arena) {
-    this.#arena = arena;
+  constructor(simulation: MembershipSimulation) {
+    this.#simulation = simulation;
     this.#reinitialize();
   }
 
   #reinitialize(): void {
-    this.#storageId = Array.from({ length: 32 }, () => Math.floor(this.#arena.random() * 16).toString(16)).join('');
+    this.#storageId = Array.from({ length: 32 }, () => Math.floor(this.#simulation.random() * 16).toString(16)).join(
+      '',
+    );
     this.#blocks = {};
     this.#documents = {};
   }
@@ -58,29 +60,34 @@ export class SimulatedDiskArbiter {
   }
 
   #io(node: string, fail: () => void, done: () => void): void {
-    const hangs = !this.#arena.healed && this.#arena.random() < 1 / HANG_ONE_IN && this.#arena.options.calm !== true;
-    const late = this.#arena.t < this.#arena.arbiterDelayTill ? this.#arena.uniform(0, 700) : 0;
-    this.#arena.after(this.#arena.uniform(0.1, 3) + late + (hangs ? this.#arena.uniform(300, 10_000) : 0), () => {
-      // The disk's data was lost in the meantime, so an operator has reinitialized it.
-      if (this.#arena.arbiter.record === null && newestVersionInBlocks(this.#blocks) !== null) this.#reinitialize();
-      if (
-        !this.#arena.arbiter.up ||
-        this.#arena.isCut(node, ARBITER_VOTER_NAME) ||
-        this.#arena.isCut(ARBITER_VOTER_NAME, node)
-      )
-        fail();
-      else done();
-    });
+    const hangs =
+      !this.#simulation.healed && this.#simulation.random() < 1 / HANG_ONE_IN && this.#simulation.options.calm !== true;
+    const late = this.#simulation.t < this.#simulation.arbiterDelayTill ? this.#simulation.uniform(0, 700) : 0;
+    this.#simulation.after(
+      this.#simulation.uniform(0.1, 3) + late + (hangs ? this.#simulation.uniform(300, 10_000) : 0),
+      () => {
+        // The disk's data was lost in the meantime, so an operator has reinitialized it.
+        if (this.#simulation.arbiter.record === null && newestVersionInBlocks(this.#blocks) !== null)
+          this.#reinitialize();
+        if (
+          !this.#simulation.arbiter.up ||
+          this.#simulation.isCut(node, ARBITER_VOTER_NAME) ||
+          this.#simulation.isCut(ARBITER_VOTER_NAME, node)
+        )
+          fail();
+        else done();
+      },
+    );
   }
 
   #write(node: string, { storageId, block, document }: Extract<DiskRequest, { ask: 'put' }>): void {
     if (storageId !== this.#storageId) return;
-    if (newestVersionInBlocks(this.#blocks) === null && document.version.term === 0) this.#arena.forget();
+    if (newestVersionInBlocks(this.#blocks) === null && document.version.term === 0) this.#simulation.forget();
     this.#blocks[node] = structuredClone(block);
     this.#documents[node] = structuredClone(document);
     const { document: newest } = this.#view();
     const term = Math.max(...Object.values(this.#blocks).map((it) => it.term));
-    this.#arena.arbiter.record = { storageId, term, votedFor: null, document: newest!, beat: 0 };
+    this.#simulation.arbiter.record = { storageId, term, votedFor: null, document: newest!, beat: 0 };
   }
 
   #view(): ArbiterDiskReadResult {
