@@ -28,7 +28,7 @@ export const shortTokenMs = (longestMs: Ms): Ms =>
   Math.min(longestMs, Math.max(Math.ceil(longestMs / 2), REMAINDER_MIN_MS));
 
 /**
- * The floating addresses that may send traffic, and the end of the lease on this node's own clock. If `leaseEnd` is
+ * The virtual IPs that may send traffic, and the end of the lease on this node's own clock. If `leaseEnd` is
  * null, all addresses are blocked immediately.
  */
 export interface GateAddressesAndLeaseEnd {
@@ -49,9 +49,9 @@ export type GateTransaction =
    * and relays. The whole transaction fails if the token has expired.
    */
   | { do: 'act'; held: readonly string[]; relays: readonly GateRelay[]; forMs: Ms }
-  /** Blocks all floating addresses immediately, and empties the nftables set of addresses that this node holds. */
+  /** Blocks all virtual IPs immediately, and empties the nftables set of addresses that this node holds. */
   | { do: 'close' }
-  /** Blocks all floating addresses immediately, but keeps the nftables set of addresses that this node holds. */
+  /** Blocks all virtual IPs immediately, but keeps the nftables set of addresses that this node holds. */
   | { do: 'expire' };
 
 export type GateTransactionResult = 'done' | 'token-over';

@@ -44,7 +44,7 @@ export interface TcpConnectionReport {
   pauseMaxMs: Ms;
 }
 
-/** An interval in which two or more nodes answered for one floating address, as seen by a probing host on the switch. */
+/** An interval in which two or more nodes answered for one virtual IP, as seen by a probing host on the switch. */
 export interface SplitBrainInterval {
   address: string;
   nodes: string[];
@@ -52,7 +52,7 @@ export interface SplitBrainInterval {
   toMs: Ms;
 }
 
-/** An interval in which a node answered for a floating address, as seen by the observer on the switch. */
+/** An interval in which a node answered for a virtual IP, as seen by the observer on the switch. */
 export interface OwnershipInterval {
   address: string;
   node: string;
@@ -120,14 +120,14 @@ export interface ScenarioTestEnvironment {
   connections(): TcpConnectionReport[];
   announcements(): ObservedAnnouncement[];
   /**
-   * Returns the node that answered one of the lab's last two probes for the floating address, or null if none did. If
+   * Returns the node that answered one of the lab's last two probes for the virtual IP, or null if none did. If
    * several did, it returns the last.
    */
   currentOwner(address: string): string | null;
-  /** Returns every node that the observer has seen answer for the floating address, in order of first appearance. */
+  /** Returns every node that the observer has seen answer for the virtual IP, in order of first appearance. */
   allOwners(address: string): string[];
   /**
-   * Returns the intervals in which nodes answered for floating addresses, sorted by address and time. Times before the
+   * Returns the intervals in which nodes answered for virtual IPs, sorted by address and time. Times before the
    * start of the scenario run are negative.
    */
   ownershipIntervals(): OwnershipInterval[];

@@ -108,7 +108,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   readonly #ending = new AbortController();
   /** The directory for flight recordings, or null if none are kept. */
   #recordTo: string | null = null;
-  /** The floating addresses to watch, or null to watch all of them. */
+  /** The virtual IPs to watch, or null to watch all of them. */
   #watched: ReadonlySet<string> | null = null;
   #wire: LabNetwork | null = null;
   /** The first error from a background task. It is thrown at the scenario's next step. */

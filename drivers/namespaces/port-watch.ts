@@ -15,7 +15,7 @@ interface MacObservation {
 }
 
 /**
- * Returns the MACs that are not tied to one NIC: the MACs configured for floating addresses, and every NIC's MAC if a
+ * Returns the MACs that are not tied to one NIC: the MACs configured for virtual IPs, and every NIC's MAC if a
  * network moves its MAC to the standby NIC on failover (`mac: follow`).
  */
 export function macsThatMoveBetweenNics(scenario: Scenario, wiring: CablingPlan): string[] {

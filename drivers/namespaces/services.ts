@@ -29,7 +29,7 @@ function clientPorts({ ports, checks = [] }: Package): string[] {
 export class LabHttpServices {
   /** For each package, the port of each of its checks. */
   readonly #ports: Readonly<Record<string, readonly (string | undefined)[]>>;
-  /** For each floating address, the ports that its clients use. */
+  /** For each virtual IP, the ports that its clients use. */
   readonly #clientPorts: ReadonlyMap<string, readonly string[]>;
   readonly #clients: ChildProcess[] = [];
   readonly #namespaceOf: (node: string) => string;

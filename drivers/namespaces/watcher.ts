@@ -1,6 +1,6 @@
 /**
  * Checks rule S1 (no two nodes answer for one address) in the kernel lab. Probers on the switches ask every 20 ms who
- * has each floating address (prober/watcher.c), and this module evaluates the replies. Exactly two cases count as split
+ * has each virtual IP (prober/watcher.c), and this module evaluates the replies. Exactly two cases count as split
  * brain:
  *
  *   - Two nodes answer the same probe.

@@ -34,7 +34,7 @@ export interface CablingPlan {
   switches: string[];
   nodes: string[];
   clients: string[];
-  /** The names of the observer hosts, one on each switch where floating addresses are watched. */
+  /** The names of the observer hosts, one on each switch where virtual IPs are watched. */
   watchers: string[];
   cables: Cable[];
   trunks: Trunk[];

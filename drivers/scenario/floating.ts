@@ -1,4 +1,4 @@
-/** Extracts the floating addresses from a scenario's configuration file, even if a daemon would reject that file. */
+/** Extracts the virtual IPs from a scenario's configuration file, even if a daemon would reject that file. */
 import { withZone } from '../../src/core/wire/ip.js';
 import { parsedCluster } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';
@@ -46,7 +46,7 @@ function impliedNet({ cluster }: Scenario, name: string, index: number): string 
 }
 
 /**
- * Returns the addresses at which clients reach each package: its floating addresses, and its other provider addresses,
+ * Returns the addresses at which clients reach each package: its virtual IPs, and its other provider addresses,
  * each followed by its route table if it has one. Only the simulator knows who has the latter.
  */
 export function packageAddresses(scenario: Scenario): Pick<ScenarioFloatingAddress, 'package' | 'address'>[] {
@@ -81,13 +81,13 @@ export function getNamedConfig({ cluster, files }: Scenario, name: string): Reco
   return { ...cluster, ...files[name] };
 }
 
-/** Returns the floating addresses of the initial configuration and of every configuration that may be applied. */
+/** Returns the virtual IPs of the initial configuration and of every configuration that may be applied. */
 export function allFloatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
   const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: getNamedConfig(scenario, name) }));
   return [scenario, ...later].flatMap(floatingAddresses);
 }
 
-/** Maps each switch to the floating addresses that may answer on it, because a NIC of their network is connected to it. */
+/** Maps each switch to the virtual IPs that may answer on it, because a NIC of their network is connected to it. */
 export function floatingAddressesBySwitch(scenario: Scenario): Map<string, string[]> {
   const nodes = (scenario.cluster['nodes'] ?? {}) as WrittenNodes;
   const found = new Map<string, string[]>();

@@ -239,7 +239,7 @@ const expectation = z.strictObject({
    */
   revision: z.record(name, z.string()).optional(),
   /**
-   * The state that each node must report for its gate (the nftables rules that block floating addresses without a
+   * The state that each node must report for its gate (the nftables rules that block virtual IPs without a
    * lease).
    */
   gate: z.record(name, z.enum(['open', 'closed', 'off'])).optional(),
@@ -322,7 +322,7 @@ export const scenarioSchema = z.strictObject({
        * instead.
        */
       excused: z.array(z.string().regex(/^[SL]\d+$/, 'an invariant such as S1')).default([]),
-      /** The total time for which two nodes may answer for the same floating address. */
+      /** The total time for which two nodes may answer for the same virtual IP. */
       twoHolders: duration.default(0),
     })
     .prefault({}),

@@ -1,5 +1,5 @@
 /**
- * Tracks which hosts answer for each floating address. At every change, it checks in the simulated kernels which hosts
+ * Tracks which hosts answer for each virtual IP. At every change, it checks in the simulated kernels which hosts
  * have the address on a NIC and allow it through their nftables rules. A provider address that is on no NIC belongs to
  * the host to which the provider directs it, if its package runs there.
  */
@@ -17,7 +17,7 @@ export class AddressOwnerWatcher {
   /** Called once for each instant in which something changed, after all changes of that instant. */
   onLooked: () => void = () => {};
   readonly addresses: readonly string[];
-  /** The provider addresses that are not floating addresses. */
+  /** The provider addresses that are not virtual IPs. */
   readonly #translated: readonly string[];
   readonly #watched: readonly string[];
   readonly #routing: Pick<Network, 'provider' | 'router'>;

@@ -1,5 +1,5 @@
 /**
- * Wraps an application's calls to a floating address. Calls are held while the package moves, and are retried where
+ * Wraps an application's calls to a virtual IP. Calls are held while the package moves, and are retried where
  * that is safe.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -10,7 +10,7 @@ import type { Cluster, Package, PackageResource } from './cluster.js';
 import { reservedNodeNameProblem } from './rules/reserved-names.js';
 
 /**
- * The maximum number of floating addresses that a single configuration change may reassign to other packages. The limit
+ * The maximum number of virtual IPs that a single configuration change may reassign to other packages. The limit
  * exists because they are listed in the cluster state, which is always sent whole.
  */
 const BLOCKED_ADDRESSES_MAX = 200;
@@ -152,7 +152,7 @@ export function haveProgramsChanged(before: Package, after: Package | undefined)
   return after === undefined || !isJsonEqual(programs(before), programs(after));
 }
 
-/** Returns all floating addresses with their packages, keyed by address. A link-local key has its network as the zone. */
+/** Returns all virtual IPs with their packages, keyed by address. A link-local key has its network as the zone. */
 export function floatingAddressMap({ packages }: Cluster): Map<string, Floating> {
   const all = packages.flatMap(({ name, resources }) =>
     resources.flatMap((resource) => (resource.kind === 'address' ? { ...resource, package: name } : [])),
@@ -165,7 +165,7 @@ function stationaryAddresses({ nodes }: Cluster): string[] {
 }
 
 /**
- * Returns the floating addresses that belonged to another package in the old configuration, or whose MAC address did.
+ * Returns the virtual IPs that belonged to another package in the old configuration, or whose MAC address did.
  * Rule F4 puts them on hold, so that no node serves them while their old owner still might.
  */
 function reassignedAddresses(before: Cluster, after: Cluster): string[] {

@@ -104,7 +104,7 @@ export type CommandLine = string[];
 export type PackageResource =
   | {
       kind: 'address';
-      /** The floating address. Its prefix length is the configured one, or else /32 or /128. */
+      /** The virtual IP. Its prefix length is the configured one, or else /32 or /128. */
       address: IpPrefix;
       net: string;
       mac?: string;

@@ -38,7 +38,7 @@ export interface LocalPackageState {
   epoch: StateVersion | null;
   since: Ms;
   /**
-   * Whether the node may still hold something of the package: the kernel has or may have one of its floating addresses,
+   * Whether the node may still hold something of the package: the kernel has or may have one of its virtual IPs,
    * baton's nftables rules may allow one, or one of its programs is not stopped. It becomes false only when all of
    * these are confirmed gone (rules N5, R5).
    */
@@ -106,7 +106,7 @@ export interface NodeEnvironment {
   /** Returns a uniform random number in [0, 1), from a seeded generator whose state is part of the node's state. */
   readonly random: () => number;
   /**
-   * The latest observation of each configured NIC and of each macvlan of a floating address. A NIC that is not listed
+   * The latest observation of each configured NIC and of each macvlan of a virtual IP. A NIC that is not listed
    * either does not exist or has not been observed yet.
    */
   readonly host: Readonly<Record<string, NicObservation>>;

@@ -353,7 +353,7 @@ export type Input =
       leased?: string[];
     }
   /**
-   * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs
+   * Reports the current kernel state of the listed NICs, including the macvlans of virtual IPs. Configured NICs
    * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
    * `otherMacs` lists the MAC addresses of the host's other interfaces, and `otherDefaultRoutes` the address families
    * that have a default route only through those. Each is absent while it is unchanged.

@@ -127,7 +127,7 @@ export interface NicStatus {
   ready?: { ok: boolean; why: string[]; faults?: StandbyFault[] };
   locked?: { owner: string; reason: string; until?: Ms };
   /**
-   * The MAC addresses that the NIC uses besides its own, for floating addresses or for a network whose MAC moves with
+   * The MAC addresses that the NIC uses besides its own, for virtual IPs or for a network whose MAC moves with
    * its addresses (`mac: follow`). `wait` means that a test frame from that MAC has not been answered yet. `plain`
    * means that the test failed, so the NIC's own MAC is announced instead.
    */

@@ -36,13 +36,13 @@ export interface HostCheckResult {
   host: NicFinding[];
   /** The gate's rules that the kernel refuses. Only `check --host` tests them, because batond may not create a namespace. */
   gate: GateFinding[];
-  /** Floating addresses that appear in this host's own network configuration. */
+  /** Virtual IPs that appear in this host's own network configuration. */
   networkFiles: NetworkFileFinding[];
-  /** NICs that do not accept a second MAC, which floating addresses with their own MAC need. */
+  /** NICs that do not accept a second MAC, which virtual IPs with their own MAC need. */
   macs: MacChangeSupportFinding[];
-  /** DNS names of floating addresses that do not resolve to those addresses. */
+  /** DNS names of virtual IPs that do not resolve to those addresses. */
   names: DnsNameFinding[];
-  /** Floating addresses on which this host's DNS server would not answer. */
+  /** Virtual IPs on which this host's DNS server would not answer. */
   dnsServer: DnsServerFinding[];
   /** Problems with the packages' commands and systemd units. */
   programs: ProgramFinding[];

@@ -130,7 +130,7 @@ function checkNic(
 }
 
 /**
- * Finds floating addresses that the host's network configuration assigns. They are recognizable because they are
+ * Finds virtual IPs that the host's network configuration assigns. They are recognizable because they are
  * permanent, whereas baton gives its own a lifetime. baton removes and blocks such an address while another node serves
  * it, so a host with no other address would be cut off by its own daemon.
  */
@@ -214,7 +214,7 @@ function checkAddressesOnOtherNics(net: NodeNet, host: readonly HostNic[]): NicF
 }
 
 /**
- * Finds floating addresses on NICs that baton does not manage, where its nftables rules block them unless this node is
+ * Finds virtual IPs on NICs that baton does not manage, where its nftables rules block them unless this node is
  * active. Interfaces that do not announce addresses, such as `lo`, are exempt: a load balancer's real server has the
  * address there, and the rules let it answer (docs/configuring/gate.md). A routed network has no such exemption.
  */

@@ -13,7 +13,7 @@ export interface HostAddress {
    */
   validS?: number;
   /**
-   * This is set if the address is deprecated and will expire by itself, like the floating addresses of a configuration
+   * This is set if the address is deprecated and will expire by itself, like the virtual IPs of a configuration
    * that is no longer active.
    */
   isEnding?: true;

@@ -78,7 +78,7 @@ export interface ScenarioReport extends RunConditions {
     sent: number;
     answered: number;
     /**
-     * The number of pings that were lost before a floating address first answered. They are part of neither `sent` nor
+     * The number of pings that were lost before a virtual IP first answered. They are part of neither `sent` nor
      * `gaps`.
      */
     lostAtStartup?: number;
@@ -88,8 +88,8 @@ export interface ScenarioReport extends RunConditions {
   holders: Record<string, string | null>;
   connections: { client: string; address: string; alive: boolean; pauseMaxMs: Ms }[];
   /**
-   * The periods in which two nodes answered for one floating address. It is null if the scenario has no floating
-   * addresses.
+   * The periods in which two nodes answered for one virtual IP. It is null if the scenario has no virtual
+   * IPs.
    */
   twoHolders: { totalMs: Ms; overlaps: SplitBrainInterval[] } | null;
   /**
@@ -108,7 +108,7 @@ export interface ScenarioReport extends RunConditions {
   setting: ScenarioLayout;
   /** The faults that were active before the daemons started. */
   before: string[];
-  /** The periods in which each node answered for each floating address. */
+  /** The periods in which each node answered for each virtual IP. */
   holds: OwnershipInterval[];
   /** The scenario time at which the run ended. Time 0 is when all daemons first responded. */
   endedAt: Ms;

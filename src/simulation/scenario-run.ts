@@ -306,7 +306,7 @@ class ScenarioRun {
   }
 
   /**
-   * Returns the clients' ping results without the time before a floating address first answered, which is not an
+   * Returns the clients' ping results without the time before a virtual IP first answered, which is not an
    * outage.
    */
   #probes(): ClientProbeReport[] {

@@ -1,5 +1,5 @@
 /**
- * A client starts to ping a floating address before the cluster has formed. That wait is not listed as an outage, so the
+ * A client starts to ping a virtual IP before the cluster has formed. That wait is not listed as an outage, so the
  * pings that are lost in it must be left out of the totals too.
  */
 import type { ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
@@ -34,7 +34,7 @@ export class StartupPingLossTracker {
   }
 
   /**
-   * Returns how many pings were lost before a floating address first answered. Returns 0 if it never did, and for any
+   * Returns how many pings were lost before a virtual IP first answered. Returns 0 if it never did, and for any
    * other address.
    */
   lostBy(probe: ClientProbeReport): number {

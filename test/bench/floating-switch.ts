@@ -1,5 +1,5 @@
 /**
- * The outage that a client of an IPv4 and an IPv6 floating address sees when the active node's primary interface loses carrier.
+ * The outage that a client of a virtual IPv4 and IPv6 address sees when the active node's primary interface loses carrier.
  * baton moves the addresses to the standby interface. keepalived has no standby interface, so it fails over to the other node.
  *
  * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
@@ -32,7 +32,7 @@ import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
-/** The floating addresses of a dual-stack `standbyNetwork`. */
+/** The virtual IPs of a dual-stack `standbyNetwork`. */
 const FLOATING = [floatingAddresses(1)[0]!, 'fd77::100'] as const;
 const NODES = ['alpha', 'beta'];
 const WITHIN_MS = 20_000;

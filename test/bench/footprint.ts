@@ -49,7 +49,7 @@ const COMMAND_MS = 150;
 
 type Program = 'baton' | 'keepalived';
 
-/** The public network of a node. In every set-up a client pings each floating address every millisecond. */
+/** The public network of a node. In every set-up a client pings each virtual IP every millisecond. */
 type SetUp =
   | 'one interface, IPv4'
   | 'one interface, IPv4, timing for virtual machines'

@@ -98,7 +98,7 @@ export function dualStackAddresses(count: number): string[] {
 }
 
 /**
- * client 10.77.0.254/16, pings every floating address
+ * client 10.77.0.254/16, pings every virtual IP
  *       │
  *     ┌─┴──── left ────────┐        ┌──── heart ───────┐
  *     eth0     eth0     eth0        hb0     hb0     hb0
@@ -142,7 +142,7 @@ export function takeoverNetwork(
 
 /**
  * Two nodes with a primary and a standby interface, a private heartbeat network and one package, all with default settings.
- * The client pings each floating address every millisecond. `eth9` has the same purpose as in `switchNetwork`.
+ * The client pings each virtual IP every millisecond. `eth9` has the same purpose as in `switchNetwork`.
  */
 export function standbyNetwork(cards: 'plain' | 'physical', families: 'ipv4' | 'dual-stack'): Scenario {
   const ipv6 = (address: string): string[] => (families === 'dual-stack' ? [address] : []);

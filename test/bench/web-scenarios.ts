@@ -1,5 +1,5 @@
 /**
- * Failure scenarios for HAProxy and nginx behind a floating address. The benchmark times them, and tests check their
+ * Failure scenarios for HAProxy and nginx behind a virtual IP. The benchmark times them, and tests check their
  * outcome.
  */
 import { once } from 'node:events';
@@ -77,7 +77,7 @@ export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<s
 }
 
 /**
- * An nginx configuration that binds the floating address. Its workers switch to another user, which batond itself is
+ * An nginx configuration that binds the virtual IP. Its workers switch to another user, which batond itself is
  * not allowed to do.
  */
 const NGINX = `

@@ -7,7 +7,7 @@ export interface CountedStep {
   node: string;
   kind: Input['kind'];
   reads: number;
-  /** Whether the step evaluated all floating addresses. */
+  /** Whether the step evaluated all virtual IPs. */
   hasEvaluated: boolean;
 }
 

@@ -92,7 +92,7 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
     await waitUntil('both watch', () =>
       ['alpha', 'beta'].every((node) => logs[`${node} shadow`]!.includes('nic-health')),
     );
-    // By then a normal batond would have polled, changed sysctls and removed the floating address.
+    // By then a normal batond would have polled, changed sysctls and removed the virtual IP.
     await sleep(1500);
     expect(snapshot()).toEqual(before);
   });

@@ -1,5 +1,5 @@
 /**
- * Tests Debian's HAProxy and nginx behind a floating address, with real daemons on the kernel, some under a real
+ * Tests Debian's HAProxy and nginx behind a virtual IP, with real daemons on the kernel, some under a real
  * systemd.
  *
  * In CI, test/daemon/program-crash-kernel.test.ts and test/daemon/real-clients/table-kernel.test.ts cover this feature.

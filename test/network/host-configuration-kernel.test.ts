@@ -133,7 +133,7 @@ const MANAGERS: Manager[] = [
   },
 ];
 
-/** Returns the node's own addresses and the floating addresses of a network. */
+/** Returns the node's own addresses and the virtual IPs of a network. */
 function addressesOf({ net, hasIpv6 }: PrimaryNic): string[] {
   return [`10.${net}.0.1`, `10.${net}.0.100`, ...(hasIpv6 ? [`fd${net}::1`, `fd${net}::100`] : [])];
 }

@@ -20,11 +20,11 @@ export type GateAction = Extract<Action, { kind: 'write-gate' }>;
 export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }> | RelayInput;
 
 /**
- * The configuration of the gate (the nftables rules that block floating addresses without a lease). It starts closed,
+ * The configuration of the gate (the nftables rules that block virtual IPs without a lease). It starts closed,
  * but an open gate from an earlier run with the same rules stays open until its lease ends (rule N7).
  */
 export interface GateConfig {
-  /** All floating addresses in the configuration file, by their `id`. */
+  /** All virtual IPs in the configuration file, by their `id`. */
   addresses: readonly string[];
   /** The interfaces of each network. A link-local address is covered only on those of its own network. */
   zones?: readonly NetInterface[];
@@ -35,7 +35,7 @@ export interface GateConfig {
   nics: readonly string[];
   /** The TCP ports that accept a load balancer's health probes only under a lease. */
   probePorts?: readonly number[];
-  /** The floating addresses for which each probe port answers. */
+  /** The virtual IPs for which each probe port answers. */
   probedAddresses?: Readonly<Record<number, readonly string[]>>;
   /**
    * The longest delay between checking the lease and writing it to nftables. An expiring token makes the kernel reject

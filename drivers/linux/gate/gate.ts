@@ -123,7 +123,7 @@ export class Gate implements FirewallGateChannel {
   }
 
   /**
-   * Sets the floating addresses for which this host is a load balancer's real server, as detected by the netlink
+   * Sets the virtual IPs for which this host is a load balancer's real server, as detected by the netlink
    * worker.
    */
   setRealServerAddresses(addresses: readonly string[]): void {

@@ -84,7 +84,7 @@ export class GateTableWriter {
   /** The configured addresses that the rules do not cover yet, because other software is serving them. */
   #ungated: readonly string[];
   /**
-   * The floating addresses and NICs that the rules cover, including any left from a previous configuration. Old
+   * The virtual IPs and NICs that the rules cover, including any left from a previous configuration. Old
    * addresses may still be on the NICs when this process starts, so they stay blocked until the first lease write. The
    * daemon removes them from the NICs before that write (rule N7).
    */
@@ -175,7 +175,7 @@ export class GateTableWriter {
   /**
    * Ensures that the nftables tables exist with the correct rules. With `adopt`, a lease from an earlier run or version
    * stays in effect (rule N7), unless the tables have unexpected sets or chains. Otherwise a single transaction
-   * replaces any existing tables with ones that block all floating addresses. After `closed`, the caller must restore or
+   * replaces any existing tables with ones that block all virtual IPs. After `closed`, the caller must restore or
    * forget the relays. Throws `NetlinkError`.
    */
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
@@ -346,7 +346,7 @@ export class GateTableWriter {
     return [...flushGateList(list), ...addToGateList(list, this.#lists[list])];
   }
 
-  /** Returns the configured floating addresses and NICs, merged with those that the kernel's sets already contain. */
+  /** Returns the configured virtual IPs and NICs, merged with those that the kernel's sets already contain. */
   async #listsWithLeftovers(): Promise<GateConfigLists> {
     const inKernel = await readGateLists(this.#session);
     const all = (list: keyof GateConfigLists): string[] => [
@@ -589,7 +589,7 @@ export class GateTableWriter {
   }
 
   /**
-   * Closes the netlink session. The nftables tables remain, and block the floating addresses at the latest when the
+   * Closes the netlink session. The nftables tables remain, and block the virtual IPs at the latest when the
    * lease expires.
    */
   close(): void {

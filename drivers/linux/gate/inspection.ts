@@ -196,7 +196,7 @@ export async function readGateLists(session: Dumping): Promise<GateConfigLists> 
 }
 
 /**
- * Returns the floating addresses that the nftables rules currently allow, and the remaining lease time. Throws
+ * Returns the virtual IPs that the nftables rules currently allow, and the remaining lease time. Throws
  * `NetlinkError`.
  */
 export async function readGateLease(session: Dumping): Promise<{ held: string[]; leftMs: Ms }> {

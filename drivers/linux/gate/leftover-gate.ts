@@ -1,7 +1,7 @@
 /**
  * Replaces the gate (the nftables rules that enforce the lease) when the configuration needs none: `fence: lifetime`,
  * `fence: none` or no packages. Tables left by a run with another configuration would block the current addresses
- * forever, so this removes them. The engine requests that once the old floating addresses are off the NICs.
+ * forever, so this removes them. The engine requests that once the old virtual IPs are off the NICs.
  */
 import type { GateOutcome } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';

@@ -1,5 +1,5 @@
 /**
- * Defines which IP packets may use a floating address that is not in `held`, during a relayed move (rules M1 to M5).
+ * Defines which IP packets may use a virtual IP that is not in `held`, during a relayed move (rules M1 to M5).
  * The chains `relay_in` and `relay_out` of the inet table see only packets that would otherwise be dropped, so they
  * cost nothing for a held address. A packet that returns from them still needs the lease, and ARP and neighbor
  * advertisements are not exempted.

@@ -48,11 +48,11 @@ export function addLeases(times: Partial<LeaseTimes>): NftMessage[] {
 }
 
 /**
- * Returns the transaction that blocks all floating addresses immediately, by removing the lease and emptying the set of
+ * Returns the transaction that blocks all virtual IPs immediately, by removing the lease and emptying the set of
  * addresses that this node holds.
  */
 export const closeGateBatch = (): NftBatch => encodeNftBatch([...flushLeases(), ...flushGateList('held')]);
-/** Returns the transaction that blocks all floating addresses immediately by removing the lease. */
+/** Returns the transaction that blocks all virtual IPs immediately by removing the lease. */
 export const expireLeaseBatch = (hasRelayTable: boolean): NftBatch =>
   encodeNftBatch([...flushLeases(), ...(hasRelayTable ? [flushSet(RELAY_TABLE, 'lease')] : [])]);
 
@@ -137,7 +137,7 @@ export class LeaseRenewalBatches {
   }
 
   /**
-   * Returns the transaction that allows this node's floating addresses for `remainderMs`. If the token from `arm` has
+   * Returns the transaction that allows this node's virtual IPs for `remainderMs`. If the token from `arm` has
    * expired, the kernel rejects the first message, and no other, with ENOENT. `held` is the new set of allowed
    * addresses, or null to keep the current one. `timeoutMinMs` is the longest time that a packet may give the lease.
    */

@@ -1,5 +1,5 @@
 /**
- * Defines the gate's nftables rules (rule G1). Packets are dropped if one of the following fields is a floating address
+ * Defines the gate's nftables rules (rule G1). Packets are dropped if one of the following fields is a virtual IP
  * that is not in `held`, or if `lease` has no element:
  *
  *   arp baton    output           sender
@@ -11,14 +11,14 @@
  *                                 of a service behind DNAT, local or remote, have a different source until this hook.
  *
  * The chains at these hooks (`hook-rules.ts`) admit the packets of an address that is held and leased, and jump to the
- * chains of this file for those of the other floating addresses.
+ * chains of this file for those of the other virtual IPs.
  *
  * The destination of outgoing packets and the source of incoming packets are never checked, because a standby node may
  * be a client of the active node, and so may a host that it routes, bridges or translates for. The active node's
  * replies to such hosts also leave by the networks' NICs. Unlike packets that this host translated, they already had
- * the floating source on arrival, so this chain records them and drops nothing:
+ * the virtual IP as their source on arrival, so this chain records them and drops nothing:
  *
- *   inet baton   forward    -400  adds flows with a floating source to the `passing` sets
+ *   inet baton   forward    -400  adds flows from a virtual IP to the `passing` sets
  *
  * An LVS real server answers on behalf of the active node, with the address on `lo` or another interface that does not
  * announce it. Such addresses are in the `real` sets as long as they are on none of the networks' NICs
@@ -289,7 +289,7 @@ export const flushGateList = (list: GateListName): NftMessage[] =>
   nftSetsForGateList(list, []).map(({ table, set }) => flushSet(table, set));
 
 /**
- * Returns the messages that create both nftables tables, with all floating addresses blocked. The tables must not exist
+ * Returns the messages that create both nftables tables, with all virtual IPs blocked. The tables must not exist
  * yet.
  */
 export function createGateTables(lists: GateConfigLists, tableFlags: number): NftMessage[] {

@@ -31,7 +31,7 @@ export type FromNetlinkWorker = MessageFromThread<NetlinkWorkerInput>;
 
 /** The first message to the netlink worker. It arrives on the port that the worker gets as `workerData`. */
 export interface NetlinkWorkerConfig {
-  /** This node's NICs in the configuration file, and the macvlans of its floating addresses. */
+  /** This node's NICs in the configuration file, and the macvlans of its virtual IPs. */
   nics: string[];
   /** The canonical addresses whose neighbor entries are monitored, in addition to the gateways' entries. */
   peers: string[];
@@ -44,7 +44,7 @@ export interface NetlinkWorkerConfig {
    * the lease, or there is nothing to serve.
    */
   realServer?: {
-    /** The floating addresses for which this host may be a real server, in canonical form. */
+    /** The virtual IPs for which this host may be a real server, in canonical form. */
     floating: readonly string[];
     gate: MessagePort;
   };

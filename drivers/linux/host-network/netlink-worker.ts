@@ -315,7 +315,7 @@ export class NetlinkWorker {
 
   /**
    * Scans once the engine's queued messages have been handled. An interface failover may be followed by a change that
-   * moves many floating addresses, and their clients must not wait for a scan.
+   * moves many virtual IPs, and their clients must not wait for a scan.
    */
   #scanAfterQueuedChanges(): void {
     this.#queuedScan ??= setImmediate(() => this.#scanNow());

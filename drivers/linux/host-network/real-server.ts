@@ -1,5 +1,5 @@
 /**
- * Finds the floating addresses for which this host is a real server behind a load balancer (LVS with direct routing or
+ * Finds the virtual IPs for which this host is a real server behind a load balancer (LVS with direct routing or
  * a tunnel, or kube-proxy). A real server has the address on a silent interface such as `lo`, and answers the clients
  * that the active node forwards to it. The gate must let those replies pass even though this host holds no lease. An
  * address that is also on a regular NIC does not count, because that is how the active node has it. Neither does one on
@@ -17,7 +17,7 @@ export class LvsRealServerDetector {
   readonly #links: LinkTable;
   readonly #isConfigured: (nic: string) => boolean;
   #floating: ReadonlySet<string>;
-  /** The floating addresses on interfaces that do not announce them, such as `lo`, even if they are on other NICs too. */
+  /** The virtual IPs on interfaces that do not announce them, such as `lo`, even if they are on other NICs too. */
   #silent: ReadonlySet<string> = new Set();
   #isStale = true;
   /** The last reported address list, or null before the first report. */
@@ -35,7 +35,7 @@ export class LvsRealServerDetector {
     this.#floating = new Set(floating);
   }
 
-  /** Switches to the floating addresses of a new configuration file. */
+  /** Switches to the virtual IPs of a new configuration file. */
   applyConfig(floating: readonly string[]): void {
     this.#floating = new Set(floating);
     this.invalidate();

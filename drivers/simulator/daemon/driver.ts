@@ -54,12 +54,12 @@ const SOCKET_FRAMES_MAX = 1000;
 
 /** The socket and gate settings that the driver takes from the configuration file. */
 export interface SocketAndGateSettings {
-  /** The node's own (non-floating) addresses on which heartbeats are received. */
+  /** The node's own addresses on which heartbeats are received. */
   listens: ReadonlySet<string>;
   port: number;
   arp: ArpFilterLevel;
   /**
-   * The floating addresses that the gate (the nftables rules that enforce the lease) controls. If it is absent, there
+   * The virtual IPs that the gate (the nftables rules that enforce the lease) controls. If it is absent, there
    * is no gate.
    */
   floating?: readonly string[];
@@ -70,7 +70,7 @@ export interface SocketAndGateSettings {
 export interface SimulatorDriverConfig {
   /** The names of the NICs in the configuration file. */
   nics: string[];
-  /** The names of the macvlan interfaces of the floating addresses. */
+  /** The names of the macvlan interfaces of the virtual IPs. */
   macvlans: string[];
   timing: Timing;
   wiring: SocketAndGateSettings;

@@ -39,7 +39,7 @@ const UNSUPPORTED = 'Operation not supported';
 export interface GateWorkerOptions {
   host: Host;
   random: Random;
-  /** The floating addresses in the configuration file. */
+  /** The virtual IPs in the configuration file. */
   floating: readonly string[];
   tokenMs: Ms;
   /** Without these, every write is a transaction. */
@@ -67,7 +67,7 @@ export class SimulatedGateWorker {
   #held: (() => void)[] = [];
   #key = 0;
   #floating: ReadonlySet<string>;
-  /** The floating addresses of earlier configurations. They are kept until the first write under the current one. */
+  /** The virtual IPs of earlier configurations. They are kept until the first write under the current one. */
   #previousAddresses: string[] = [];
   readonly #history = { wasQuick: false };
   /** The ID of the newest request. */
@@ -86,7 +86,7 @@ export class SimulatedGateWorker {
   }
 
   /**
-   * Applies a new list of floating addresses. Additions take effect immediately, and removals with the first write that
+   * Applies a new list of virtual IPs. Additions take effect immediately, and removals with the first write that
    * is requested after this call.
    */
   applyConfig(floating: readonly string[], tokenMs: Ms, timeouts?: PacketTimeouts): void {

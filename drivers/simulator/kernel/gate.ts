@@ -1,5 +1,5 @@
 /**
- * Simulates the gate, the nftables rules that block floating addresses without a lease. It has the set of addresses
+ * Simulates the gate, the nftables rules that block virtual IPs without a lease. It has the set of addresses
  * that the node holds, the lease element, and the expiring token that guards each write. Without the rules, all traffic
  * passes.
  */
@@ -59,7 +59,7 @@ export class SimulatedFirewallGate {
     return this.#held;
   }
 
-  /** The remaining lease time on the host's own clock. If it is not positive, all floating addresses are blocked. */
+  /** The remaining lease time on the host's own clock. If it is not positive, all virtual IPs are blocked. */
   get leaseLeftMs(): Ms {
     return this.#leaseEnd - this.#clock.now;
   }
@@ -146,7 +146,7 @@ export class SimulatedFirewallGate {
   }
 
   /**
-   * Installs the nftables rules with all floating addresses blocked. Existing rules are left as they are, and keep
+   * Installs the nftables rules with all virtual IPs blocked. Existing rules are left as they are, and keep
    * covering their addresses until `setFloatingAddresses` is called.
    */
   install(floating: Iterable<string>): void {
@@ -161,7 +161,7 @@ export class SimulatedFirewallGate {
     this.#sim.changed();
   }
 
-  /** Replaces the set of floating addresses that the gate controls. */
+  /** Replaces the set of virtual IPs that the gate controls. */
   setFloatingAddresses(floating: ReadonlySet<string>): void {
     if (this.#floating === null) return;
     const known = this.#floating;

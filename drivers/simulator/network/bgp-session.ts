@@ -20,7 +20,7 @@ export class BgpSession implements RouterSession {
   readonly node: Host;
   /** The node's own address, which is the next hop of its routes. */
   readonly address: string;
-  /** The NIC whose floating addresses are advertised. */
+  /** The NIC whose virtual IPs are advertised. */
   readonly nic: string;
   /** Whether the last echo was answered. */
   isReachable = false;
@@ -128,7 +128,7 @@ export class BgpSession implements RouterSession {
   }
 }
 
-/** Maps each floating address on the NIC to its metric. baton gives an address a metric only on a routed network. */
+/** Maps each virtual IP on the NIC to its metric. baton gives an address a metric only on a routed network. */
 function advertisedAddresses({ nics }: Host, nic: string): Map<string, number> {
   const held = nics.get(nic)?.addresses ?? [];
   return new Map(held.flatMap(({ local, metric }) => (metric === undefined ? [] : [[local, metric]])));

@@ -130,7 +130,7 @@ export function createClonedHost(network: Network, scenario: Scenario, cluster: 
 }
 
 /**
- * Configures the kernel as the node's boot does: the nftables rules that block floating addresses, and the addresses,
+ * Configures the kernel as the node's boot does: the nftables rules that block virtual IPs, and the addresses,
  * routes and neighbors.
  */
 function applyBootConfig(host: Host, scenario: Scenario, cluster: Cluster): void {

@@ -1,6 +1,6 @@
 /**
- * Simulates the router of a routed network. It forwards packets between its ports, and sends a packet for a floating
- * address to the node that a provider has assigned it to, or else to the node with the best BGP route.
+ * Simulates the router of a routed network. It forwards packets between its ports, and sends a packet for a virtual
+ * IP to the node that a provider has assigned it to, or else to the node with the best BGP route.
  */
 import type { Ms } from '../../../src/core/input.js';
 import type { Host } from '../host/host.js';
@@ -18,7 +18,7 @@ export interface RouterSession {
   kill(): HealFault;
 }
 
-/** A route to a floating address that the router has learned from a node. */
+/** A route to a virtual IP that the router has learned from a node. */
 export interface LearnedRoute {
   session: RouterSession;
   /** The multi-exit discriminator (RFC 4271 section 5.1.4). The lowest value wins. */
@@ -38,7 +38,7 @@ export class SimulatedRouter {
   readonly staleRoutes = new Map<string, string>();
   /** Injected fault: maps a node to the node that really has its provider ID. */
   readonly swappedNodes = new Map<string, string>();
-  /** Maps each floating address to its routes, oldest first. */
+  /** Maps each virtual IP to its routes, oldest first. */
   readonly #learned = new Map<string, LearnedRoute[]>();
 
   constructor(host: Host, { updateDelay, holdTime }: { updateDelay: Ms; holdTime: Ms }) {

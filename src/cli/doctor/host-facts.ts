@@ -54,7 +54,7 @@ export interface HostFacts extends GateFacts {
   interfaces: { nic: string; line: string }[];
   /** The policy rules, nexthop objects, firewall rules and bound sockets that refer to a NIC by name. */
   naming: { nic: string; kind: 'rule' | 'nexthop' | 'firewall' | 'socket'; text: string }[];
-  /** The floating addresses that appear in the host's network configuration files. */
+  /** The virtual IPs that appear in the host's network configuration files. */
   networkFiles: NetworkFileFinding[];
   /** The host's firewall files that contain a saved copy of baton's nftables tables. */
   savedGates: string[];

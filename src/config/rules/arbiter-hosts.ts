@@ -1,6 +1,6 @@
 /**
- * Checks where a tie-breaker or etcd arbiter runs, based on its addresses. It must not depend on a node or floating
- * address whose fate it helps to decide.
+ * Checks where a tie-breaker or etcd arbiter runs, based on its addresses. It must not depend on a node or virtual
+ * IP whose fate it helps to decide.
  */
 import { configuredArbiter } from '../model/arbiter.js';
 import type { Cluster } from '../cluster.js';

@@ -1,5 +1,5 @@
 /**
- * Checks the MAC addresses of floating addresses. Each must be locally administered and be used by only one package on
+ * Checks the MAC addresses of virtual IPs. Each must be locally administered and be used by only one package on
  * one network.
  */
 import { isMacvlanName, macvlanName } from '../../core/wire/macvlan.js';
@@ -79,7 +79,7 @@ function checkMacvlanNames(cluster: Cluster, uses: readonly Use[]): ConfigFindin
   return found;
 }
 
-/** Warns if announcements are so rare that switches may forget a floating MAC address and flood its frames to all ports. */
+/** Warns if announcements are so rare that switches may forget a virtual IP's MAC address and flood its frames to all ports. */
 export function warnMacAging(cluster: Cluster): ConfigFinding[] {
   return cluster.nets.flatMap(({ name, announceEveryMs }): ConfigFinding[] => {
     if (announceEveryMs <= AGING_MS / 2 || !usesOf(cluster).some(({ net }) => net === name)) return [];

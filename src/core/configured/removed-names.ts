@@ -3,7 +3,7 @@ import type { Cluster } from '../../config/cluster.js';
 import { withZone } from '../wire/ip.js';
 
 /**
- * Returns the names of the nodes, networks, packages, floating addresses and own NICs that the new configuration no
+ * Returns the names of the nodes, networks, packages, virtual IPs and own NICs that the new configuration no
  * longer has.
  */
 export function namesRemovedFromConfig(before: Cluster, after: Cluster, self: string): Set<string> {

@@ -79,7 +79,7 @@ export interface ConfigChangeImpact {
   packages: string[];
   /** The NICs that are removed from a network that still exists, named like `alpha/eth1`. */
   goneNics: string[];
-  /** The floating addresses that have a different owner in the new configuration (rule F4). */
+  /** The virtual IPs that have a different owner in the new configuration (rule F4). */
   barred: string[];
   /** The exclusive packages that must be stopped first. */
   halts: string[];

@@ -38,7 +38,7 @@ export interface TakeoverState {
   startedAt: Ms;
   /** The state that an earlier daemon saved. It is kept until all NICs have been observed for the first time. */
   run: SavedNicFailoverState | null;
-  /** The floating addresses of that earlier daemon, whichever configuration it ran. */
+  /** The virtual IPs of that earlier daemon, whichever configuration it ran. */
   former: SavedFloatingAddresses;
   /** Whether all configured NICs have been observed at least once. */
   ready: boolean;
@@ -115,7 +115,7 @@ export type KernelChangeRequester =
   | { for: 'settings'; records: SysctlChange[] }
   | { for: 'link'; nic: string }
   | { for: 'macvlan'; name: string }
-  /** Floating addresses are added, removed or renewed. */
+  /** Virtual IPs are added, removed or renewed. */
   | { for: 'floating' }
   /** Objects that an earlier daemon created, and this one does not need, are removed. */
   | { for: 'leftovers'; of: 'former-file' | 'macvlans' | 'unnamed-nics' }

@@ -1,6 +1,6 @@
 /**
  * Passes one input through all modules of the takeover stage. Each first records what the input reports. Then every
- * affected network is evaluated, and then the floating addresses, which follow their networks' active NICs.
+ * affected network is evaluated, and then the virtual IPs, which follow their networks' active NICs.
  * Announcements are sent last.
  */
 import { hasConfiguredNic, configuredNicNames } from '../health/interfaces/nic-index.js';
@@ -67,7 +67,7 @@ export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   setLinksUp(context);
   const looked = state.ready && evaluateNets(context, input);
   endHandoverIfDue(context);
-  // Skip the floating addresses for inputs that only report NIC traffic, which most inputs do, unless a network was
+  // Skip the virtual IPs for inputs that only report NIC traffic, which most inputs do, unless a network was
   // just evaluated or other work is due.
   if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(env, state) <= now)
     advanceFloatingAddresses(context, input);
@@ -87,7 +87,7 @@ export function nextTakeoverStepAt(env: NodeEnvironment, state: TakeoverState): 
   if (state.stopping?.phase === 'done') return Infinity;
   if (state.stalledAt !== null) return state.stalledAt;
   const stopAt = Math.min(nextShutdownStepAt(env, state.stopping), state.restartBy ?? Infinity);
-  // Networks and floating addresses have no deadlines before the first observation.
+  // Networks and virtual IPs have no deadlines before the first observation.
   if (!state.ready) return Math.min(stopAt, announceDeadline(env, state.announcer));
   let unlockAt = Infinity;
   for (const nic in state.locks) unlockAt = Math.min(unlockAt, state.locks[nic]!.until ?? Infinity);
@@ -323,7 +323,7 @@ export function handleHostChanged(context: TakeoverContext, input: Input & { kin
 }
 
 /**
- * Returns the MAC with which to announce an address, if it is not the NIC's observed one. A floating address on a
+ * Returns the MAC with which to announce an address, if it is not the NIC's observed one. A virtual IP on a
  * macvlan uses that macvlan's MAC.
  */
 function announcedMac(context: TakeoverContext, nic: string, address: string): string | undefined {
@@ -337,7 +337,7 @@ function announcedMac(context: TakeoverContext, nic: string, address: string): s
 }
 
 /**
- * Returns whether this node may announce the address on that NIC or, for a floating address, until when. After a
+ * Returns whether this node may announce the address on that NIC or, for a virtual IP, until when. After a
  * change, its result is trusted until the NICs have been observed again.
  */
 function isOurs(context: TakeoverContext, nic: string, address: string): boolean | Ms {

@@ -95,7 +95,7 @@ function handleInputForHost(context: TakeoverStageContext, input: Input): void {
   const dueAt = nextTakeoverStepAt(env, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
   // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
-  // floating addresses. Only a step with a full evaluation can have changed that.
+  // virtual IPs. Only a step with a full evaluation can have changed that.
   if (state.floating.lastEvaluation === lastEvaluation) return;
   if (!isPermissionUnchanged(context, currentPermission(context, false))) state.floating.lastPermission = null;
 }
@@ -199,7 +199,7 @@ function hasTakeoverParts({ heard }: NodeEnvironment): boolean {
 }
 
 /**
- * Returns whether the node may serve the same packages as in the last evaluation of the floating addresses. If
+ * Returns whether the node may serve the same packages as in the last evaluation of the virtual IPs. If
  * `permission` is absent, it checks only that the lease has not run out.
  */
 function isPermissionUnchanged(

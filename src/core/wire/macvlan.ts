@@ -1,5 +1,5 @@
 /**
- * Names the macvlans that hold floating addresses with their own MAC. There is one macvlan per MAC and NIC. Its name is
+ * Names the macvlans that hold virtual IPs with their own MAC. There is one macvlan per MAC and NIC. Its name is
  * deterministic, so that a new daemon recognizes what a killed daemon left behind. The name is `baton-` plus a hash,
  * and fits the 15-character limit of IFNAMSIZ.
  */

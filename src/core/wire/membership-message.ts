@@ -61,7 +61,7 @@ export interface AppendReplyMessage {
   storageId: string;
   /** The version of the cluster state that the sender has on disk. */
   version: WireStateVersion;
-  /** The packages that have, or may have, a floating address in the sender's kernel. */
+  /** The packages that have, or may have, a virtual IP in the sender's kernel. */
   held: string[];
 }
 

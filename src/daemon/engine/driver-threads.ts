@@ -94,7 +94,7 @@ export interface NodeConfigView {
 
 /**
  * Prepares the threads for a new configuration and then calls `then`, which must pass it to the state machine. The
- * nftables rules must cover the new floating addresses before any of them can be added. They may drop the old ones only
+ * nftables rules must cover the new virtual IPs before any of them can be added. They may drop the old ones only
  * in a write that the state machine requests under the new configuration.
  */
 export function applyConfigToThreads(

@@ -1,6 +1,6 @@
 /**
  * Predicts what baton would have done when another program performs a failover. In shadow mode baton receives no
- * heartbeats, so it sees a floating address arrive without knowing why. It therefore simulates both usual causes with
+ * heartbeats, so it sees a virtual IP arrive without knowing why. It therefore simulates both usual causes with
  * `baton what-if` in a separate process.
  */
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';

@@ -100,7 +100,7 @@ export function suppressActionsInShadowMode(
           0,
         );
         // Do not log a suppressed address deletion, because the state machine tries every second to remove keepalived's
-        // floating address, and has already reported that address.
+        // virtual IP, and has already reported that address.
         if (action.steps.every((step) => step.do === 'delete-address' || step.do === 'delete-route')) return [];
         return [
           {

@@ -1,5 +1,5 @@
 /**
- * Finds the floating addresses that could not answer clients on this host. It uses the host's actual addresses as well
+ * Finds the virtual IPs that could not answer clients on this host. It uses the host's actual addresses as well
  * as the configured ones.
  */
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
@@ -41,7 +41,7 @@ function checkSubnet(
 ): NicFinding[] {
   if (isRoutedNet(cluster, net.net)) return [];
   const { prefix, package: name } = floating;
-  // Collect the addresses that give this host a subnet route. The floating address itself counts if it is on the NIC
+  // Collect the addresses that give this host a subnet route. The virtual IP itself counts if it is on the NIC
   // with a prefix shorter than /32, regardless of who added it.
   const found = nics
     .flatMap(({ addresses }) => addresses)
@@ -64,7 +64,7 @@ function checkSubnet(
 }
 
 /**
- * Checks the floating addresses of one network. An IPv6 address need not be in one of the host's subnets, because
+ * Checks the virtual IPs of one network. An IPv6 address need not be in one of the host's subnets, because
  * batond adds it as a /64 if no route covers it.
  */
 export function checkFloatingAddresses(

@@ -1,5 +1,5 @@
 /**
- * Checks that the DNS names of floating addresses resolve to those addresses, because clients rely on DNS and not on
+ * Checks that the DNS names of virtual IPs resolve to those addresses, because clients rely on DNS and not on
  * the configuration file.
  */
 import { lookup } from 'node:dns/promises';

@@ -1,5 +1,5 @@
 /**
- * Finds floating addresses in this host's own network configuration, which would assign them permanently at the next
+ * Finds virtual IPs in this host's own network configuration, which would assign them permanently at the next
  * boot or when a NIC comes back.
  */
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const FOLDERS = ['network/interfaces.d', 'netplan', 'systemd/network', 'NetworkM
 /** Matches the lines that mention an address without assigning it to this host. */
 const NON_ASSIGNING_KEYWORDS = /\b(?:route|via|gateway|destination|dns|nameservers?)\b/i;
 
-/** Searches the network configuration files under `etc` for floating addresses. Unreadable files are skipped. */
+/** Searches the network configuration files under `etc` for virtual IPs. Unreadable files are skipped. */
 export function checkNetworkConfigFiles(
   cluster: Cluster,
   host: readonly HostNic[],

@@ -14,7 +14,7 @@ export interface ScenarioLayoutNic {
 export interface ScenarioLayout {
   switches: { name: string; private: boolean }[];
   trunks: { name: string; ends: [string, string] }[];
-  /** The nodes. `addresses` lists a node's own (non-floating) addresses without prefix lengths. */
+  /** The nodes. `addresses` lists a node's own addresses without prefix lengths. */
   nodes: { name: string; nics: ScenarioLayoutNic[]; addresses: string[] }[];
   /** The nodes at the ends of the serial line. It is empty if there is no serial line. */
   serial: string[];

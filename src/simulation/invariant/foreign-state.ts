@@ -76,7 +76,7 @@ function isForeign(address: Address, scope: ManagedScope): boolean {
 /**
  * Rule S6: baton leaves all host configuration that it did not add exactly as it was. Its netlink worker touches only
  * baton's NICs, macvlans and sysctls. An address that someone else added moves with its network in an interface
- * failover and is never lost. After a clean stop no floating address remains. If all addresses are then on their
+ * failover and is never lost. After a clean stop no virtual IP remains. If all addresses are then on their
  * primary NICs, every sysctl is restored and nothing else that baton added remains. Rule S7 covers routes. For
  * recordings, the check uses the kernel state that the daemons observed.
  */

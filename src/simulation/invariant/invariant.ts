@@ -68,7 +68,7 @@ export interface ClusterViewForInvariants {
   readonly cluster: Cluster;
   /** The names of the nodes. */
   readonly nodes: readonly string[];
-  /** The floating addresses, in canonical form and without prefix lengths. */
+  /** The virtual IPs, in canonical form and without prefix lengths. */
   readonly floating: readonly string[];
   /**
    * Returns the time on the clock that all nodes share. For recordings, it is their host's clock, or is estimated from
@@ -78,7 +78,7 @@ export interface ClusterViewForInvariants {
   /** Runs the callback after the delay, if the run lasts that long. */
   after(ms: Ms, run: () => void): void;
   host(node: string): ActualHostState;
-  /** Returns the nodes that would answer for the floating address. */
+  /** Returns the nodes that would answer for the virtual IP. */
   answering(address: string): readonly string[];
   /**
    * Returns the time since which no fault has been active and no process paused. Returns Infinity if one is now, or if

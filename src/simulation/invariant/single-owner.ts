@@ -20,7 +20,7 @@ export function checkSplitBrainLimit(overlaps: readonly SplitBrainInterval[], al
 }
 
 /**
- * Rule S1: no two nodes answer for the same floating address. A node whose gate (baton's nftables rules) was flushed is
+ * Rule S1: no two nodes answer for the same virtual IP. A node whose gate (baton's nftables rules) was flushed is
  * exempt until it is restored, because nothing filters its traffic. Configurations without a gate or without a quorum
  * (`quorum: none`) are exempt too, and a scenario states its own limits for them.
  */

@@ -6,7 +6,7 @@ import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../r
 import type { PaletteColorName } from '../../render/html/palette.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
 
-/** With more floating addresses than this, the chart shows only one address for each package. */
+/** With more virtual IPs than this, the chart shows only one address for each package. */
 const ADDRESSES_MAX = 10;
 
 export function ownerLanes(

@@ -80,7 +80,7 @@ function factsOf({
     scenario === WHAT_IF_SCENARIO_NAME ? [] : [{ name: 'result', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
   if (verdict === 'skipped') return facts;
   const met = judged.filter(({ wrong }) => wrong.length === 0).length;
-  // Count only floating addresses if there are any, because a dead node's own address is always down with it.
+  // Count only virtual IPs if there are any, because a dead node's own address is always down with it.
   const served = outages.filter(({ address }) => holds.some((one) => one.address === address));
   const counted = served.length > 0 ? served : outages;
   const longest = Math.max(0, ...counted.map(({ longestMs }) => longestMs));

@@ -1,5 +1,5 @@
 /**
- * Tracks the owners of floating addresses over time. A node owns an address while its kernel has the address and its
+ * Tracks the owners of virtual IPs over time. A node owns an address while its kernel has the address and its
  * nftables rules let the traffic through.
  */
 import type { OwnershipInterval, SplitBrainInterval } from '../../../drivers/lab.js';

@@ -83,7 +83,7 @@ export interface ReplayReport {
   /** The operator requests that each node's daemon received. */
   asked: { at: Ms; node: string; request: OperatorRequest }[];
   /**
-   * The ownership periods of the floating addresses, derived from the observed kernel state and the daemons' nftables
+   * The ownership periods of the virtual IPs, derived from the observed kernel state and the daemons' nftables
    * updates.
    */
   holds: OwnershipInterval[];

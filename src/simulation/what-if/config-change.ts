@@ -1,4 +1,4 @@
-/** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
+/** Simulates a configuration change to predict which packages move and how long each virtual IP is unreachable. */
 import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';

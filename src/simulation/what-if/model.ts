@@ -141,7 +141,7 @@ function withLength(cluster: Cluster, segment: NetworkSegment, address: string):
 }
 
 /**
- * Returns the addresses that clients ping on this segment: the floating addresses, plus the nodes' own addresses unless
+ * Returns the addresses that clients ping on this segment: the virtual IPs, plus the nodes' own addresses unless
  * the segment carries only heartbeats.
  */
 function addressesToProbe(cluster: Cluster, segment: NetworkSegment, assumed: string[]): string[] {

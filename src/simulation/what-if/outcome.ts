@@ -31,7 +31,7 @@ export interface AddressOutcome extends Outage {
 export interface SimulationOutcome {
   packages: PackageOutcome[];
   addresses: AddressOutcome[];
-  /** The cases of split brain, in which two nodes answered for one floating address. */
+  /** The cases of split brain, in which two nodes answered for one virtual IP. */
   twoHolders: { address: string; nodes: string[]; ms: Ms }[];
   /** The pairs of nodes that have only public heartbeat paths left. */
   rerouted: [string, string][];

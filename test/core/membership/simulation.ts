@@ -43,7 +43,7 @@ export type ClusterMode = 's2' | 'n1' | 'n2' | 'n3' | 'n4' | 'n5' | 'a2' | 'a4' 
 
 export class InvariantViolation extends Error {}
 
-/** The floating address that every package uses. */
+/** The virtual IP that every package uses. */
 const ADDRESS: PackageResource = {
   kind: 'address',
   address: { family: 4, address: '10.77.0.100', prefixLength: 32 },

@@ -170,7 +170,7 @@ export class ModelKernel {
         return;
       case 'add-macvlan':
       case 'delete-macvlan':
-        throw new Error(`this stand has no macvlans: ${step.do}`);
+        throw new Error(`this bench has no macvlans: ${step.do}`);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Tests the gate on the real kernel. Node `a` has the floating addresses, and client `b` is at the other end of the
+ * Tests the gate on the real kernel. Node `a` has the virtual IPs, and client `b` is at the other end of the
  * link. Some tests add a host `c` that `a` routes for, on a NIC that belongs to no configured network.
  */
 import { execFileSync } from 'node:child_process';
@@ -102,7 +102,7 @@ async function write(writer: Writer, held: string[], forMs: number | null) {
   return writer.next(is('gate-written'));
 }
 
-/** Adds the floating addresses to the node. */
+/** Adds the virtual IPs to the node. */
 function addAddresses(addresses = BOTH): void {
   for (const address of addresses)
     a.ip(address.includes(':') ? `addr add ${address}/128 dev eth0 nodad` : `addr add ${address}/32 dev eth0`);

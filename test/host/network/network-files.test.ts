@@ -1,4 +1,4 @@
-/** Tests the detection of floating addresses in the files of Debian's four network configuration tools. */
+/** Tests the detection of virtual IPs in the files of Debian's four network configuration tools. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';

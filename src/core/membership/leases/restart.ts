@@ -21,7 +21,7 @@ import {
 
 /**
  * The grace period for a restart. A start takes 0.3 s on an idle machine, and 8 s has been measured on a busy one.
- * Floating addresses have at least 20 s of lifetime left.
+ * Virtual IPs have at least 20 s of lifetime left.
  */
 export const DAEMON_RESTART_GRACE_MS: Ms = 15_000;
 /** The grace period as another node must wait for it, allowing for clock error. */

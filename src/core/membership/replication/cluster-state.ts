@@ -167,7 +167,7 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
    */
   before?: { digest: string; id: string };
   /**
-   * The floating addresses that no node may bring up yet (rule F4). It is absent once no node serves anything under the
+   * The virtual IPs that no node may bring up yet (rule F4). It is absent once no node serves anything under the
    * previous configuration (rule F5).
    */
   barred?: string[];

@@ -153,7 +153,7 @@ function adoptFoundingState(context: MembershipContext, document: ClusterState):
 }
 
 /**
- * Returns the packages that have or may have a floating address in the kernel. A package that has not been checked yet
+ * Returns the packages that have or may have a virtual IP in the kernel. A package that has not been checked yet
  * counts as held.
  */
 export function packagesWithAddressesOnHost(env: NodeEnvironment): string[] {
@@ -186,7 +186,7 @@ export function sendAppendReply(context: MembershipContextWithoutActions): void 
   const isNew = state.answerOwed || hasReleasedPackage(context);
   if (!isRecordOnDisk(state) || !(isNew || now >= nextReplyRetransmitAt(context))) return;
   // After two nodes were coordinators at once, the one that steps down replies to the other only when it has removed
-  // all its floating addresses.
+  // all its virtual IPs.
   if (state.yields && packagesWithAddressesOnHost(env).some((name) => !env.jobs[name]?.isUnreachable)) return;
   state.yields = false;
   state.answerOwed = false;

@@ -33,7 +33,7 @@ export interface PlannedStep {
   node: string;
   package: string;
   does: 'start' | 'halt';
-  /** The floating address, or the name of the program, that the step acts on. */
+  /** The virtual IP, or the name of the program, that the step acts on. */
   resource: string;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Returns whether the takeover stage needs a received frame, because it may test whether the network accepts a moved
- * MAC, or claims a floating address or one of this node's own for some MAC.
+ * MAC, or claims a virtual IP or one of this node's own for some MAC.
  */
 import type { Cluster } from '../../../config/cluster.js';
 import { isArpProbeFrame, isArpReplyFrame } from '../../wire/arp.js';
@@ -35,7 +35,7 @@ export type ArpFilterLevel = 'replies' | 'claims' | 'probes';
 
 /**
  * Returns which ARP frames the configuration needs. Most ARP traffic is other hosts' requests, and each delivered frame
- * costs a step. Requests with a sender address matter only with floating addresses, and probes only if MACs move and
+ * costs a step. Requests with a sender address matter only with virtual IPs, and probes only if MACs move and
  * are tested.
  */
 export function requiredArpFilterLevel(cluster: Cluster): ArpFilterLevel {

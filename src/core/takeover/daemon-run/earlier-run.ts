@@ -29,7 +29,7 @@ export interface SavedNetState {
 }
 
 /**
- * The floating addresses that a daemon may have added, and where. They are saved because the next daemon may have a
+ * The virtual IPs that a daemon may have added, and where. They are saved because the next daemon may have a
  * different configuration.
  */
 export interface SavedFloatingAddresses {

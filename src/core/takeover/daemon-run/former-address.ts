@@ -1,5 +1,5 @@
 /**
- * Recognizes the floating addresses of an earlier configuration. An earlier daemon left them on this host, and they
+ * Recognizes the virtual IPs of an earlier configuration. An earlier daemon left them on this host, and they
  * must not be mistaken for the node's own addresses.
  */
 import type { Address } from '../../input.js';
@@ -9,7 +9,7 @@ import { addressKey, IFA_F_NODAD } from '../nic-config/identity.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 
 /**
- * Returns whether the address was a floating address in an earlier configuration. Such an address has baton's short
+ * Returns whether the address was a virtual IP in an earlier configuration. Such an address has baton's short
  * lifetime and its protocol tag. Kernels before Linux 5.18 store no tag, so there the NODAD flag identifies it, or the
  * saved record if another program added it and baton only extended its lifetime. A link-local address needs its `id`.
  */
@@ -22,7 +22,7 @@ export function isFormerFloatingAddress(
   if (validS === undefined || !isAddedByBaton(address)) return false;
   const isRecorded = state.former.addresses.includes(`${local}/${prefixLength}`);
   // A lifetime longer than baton's usual one is accepted only for an address that the previous daemon saved as
-  // floating, because maintenance mode sets long lifetimes.
+  // a virtual IP, because maintenance mode sets long lifetimes.
   if (validS > FLOATING_LIFETIME_S && !(isRecorded && (flags & IFA_F_NODAD) !== 0)) return false;
   if (findFloatingAddress(env.cluster, id) !== undefined) return false;
   // Exclude the node's own addresses that an interface failover moved, which also have baton's protocol tag.
@@ -30,7 +30,7 @@ export function isFormerFloatingAddress(
   return protocol !== undefined || (flags & IFA_F_NODAD) !== 0 || isRecorded;
 }
 
-/** Returns the interface configuration without current or earlier floating addresses, which do not stay with the node. */
+/** Returns the interface configuration without current or earlier virtual IPs, which do not stay with the node. */
 export function withoutFloatingAddresses(context: TakeoverContext, nicConfig: NicConfig): NicConfig {
   const floats = (address: Address): boolean =>
     findFloatingAddress(context.env.cluster, address.local) !== undefined || isFormerFloatingAddress(context, address);

@@ -78,7 +78,7 @@ export function ownedResourcesIncludingPending(
 }
 
 /**
- * Lists the floating addresses and their interfaces, including the leftovers of an earlier configuration until they are
+ * Lists the virtual IPs and their interfaces, including the leftovers of an earlier configuration until they are
  * gone.
  */
 export function buildSavedFloatingAddresses(

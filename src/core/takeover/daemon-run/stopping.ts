@@ -66,7 +66,7 @@ function beginStop(context: TakeoverContext, how: 'stop' | 'restart'): void {
 
 /**
  * Ends the shutdown phase in which other nodes take over the packages, if nothing is left to wait for. No package is
- * served after that. Call it before the floating addresses are evaluated.
+ * served after that. Call it before the virtual IPs are evaluated.
  */
 export function endHandoverIfDue({ env, state, now, servingPermission }: TakeoverContext): void {
   const { stopping } = state;

@@ -1,4 +1,4 @@
-/** A configured floating address. Every node knows all of them, whichever node holds them. */
+/** A configured virtual IP. Every node knows all of them, whichever node holds them. */
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Cluster, IpPrefix } from '../../../config/cluster.js';
 import { samePrefix, withZone, isLinkLocal } from '../../wire/ip.js';
@@ -19,7 +19,7 @@ export interface FloatingAddress {
   label?: string;
 }
 
-/** Indexes the floating addresses of a configuration, in configuration order. */
+/** Indexes the virtual IPs of a configuration, in configuration order. */
 const floatingIndex = memoizeByObject((cluster: Cluster) => {
   const byPackage = new Map(
     cluster.packages.map(({ name, resources }) => [
@@ -42,17 +42,17 @@ export function floatingAddresses(cluster: Cluster): readonly FloatingAddress[] 
   return floatingIndex(cluster).all;
 }
 
-/** Returns the networks that have floating addresses. */
+/** Returns the networks that have virtual IPs. */
 export function floatingNets(cluster: Cluster): readonly string[] {
   return floatingIndex(cluster).nets;
 }
 
-/** Returns the MAC addresses that move with floating addresses. */
+/** Returns the MAC addresses that move with virtual IPs. */
 export function floatingMacs(cluster: Cluster): ReadonlySet<string> {
   return floatingIndex(cluster).macs;
 }
 
-/** Returns all floating addresses in canonical form, without prefix lengths. */
+/** Returns all virtual IPs in canonical form, without prefix lengths. */
 export function floatingAddressStrings(cluster: Cluster): string[] {
   return floatingAddresses(cluster).map(({ prefix }) => prefix.address);
 }
@@ -61,7 +61,7 @@ export function floatingAddressIds(cluster: Cluster): string[] {
   return floatingAddresses(cluster).map(({ id }) => id);
 }
 
-/** Looks up a floating address by its `id`. For an address that was seen on an interface, use `findFloatingAddressOn`. */
+/** Looks up a virtual IP by its `id`. For an address that was seen on an interface, use `findFloatingAddressOn`. */
 export function findFloatingAddress(cluster: Cluster, id: string): FloatingAddress | undefined {
   return floatingIndex(cluster).byId.get(id);
 }
@@ -93,7 +93,7 @@ export function floatingAddressesOfPackageOnNet(
 }
 
 /**
- * Returns a floating address as it is added to the kernel. Duplicate address detection is off, because it would leave
+ * Returns a virtual IP as it is added to the kernel. Duplicate address detection is off, because it would leave
  * the address unreachable for a second or two. The address is deprecated immediately if it must not be chosen as a
  * source (RFC 4862 section 5.5.4). The lifetime is in whole seconds. It gets a prefix route only if none of the node's
  * `stationary` addresses already reaches its subnet.

@@ -1,5 +1,5 @@
 /**
- * Lists all interfaces that may hold floating addresses on this node: its NICs, and the macvlans on them for addresses
+ * Lists all interfaces that may hold virtual IPs on this node: its NICs, and the macvlans on them for addresses
  * with their own MAC. The list depends only on the configuration.
  */
 import { memoizeByObject } from '../../base/computed-once.js';
@@ -51,14 +51,14 @@ const interfaceNames = memoizeByObject((self: ClusterNode, cluster: Cluster): re
 ]);
 
 /**
- * Returns this node's configured NICs and the macvlans on them, which are all interfaces that may hold floating
- * addresses.
+ * Returns this node's configured NICs and the macvlans on them, which are all interfaces that may hold virtual
+ * IPs.
  */
 export function floatingInterfaceNames({ cluster, self }: NodeConfig): readonly string[] {
   return interfaceNames(self, cluster);
 }
 
-/** An interface on which the floating addresses of a network may be. */
+/** An interface on which the virtual IPs of a network may be. */
 export interface NetInterface {
   net: string;
   nic: string;
@@ -84,7 +84,7 @@ export function findFloatingAddressOn(
     .flatMap(({ net }) => findFloatingAddress(cluster, withZone(address, net)) ?? [])[0];
 }
 
-/** Returns the `id` of the floating address on this interface, or the address itself if it is not one there. */
+/** Returns the `id` of the virtual IP on this interface, or the address itself if it is not one there. */
 export function addressIdOn(config: NodeConfig, nic: string, address: string): string {
   return findFloatingAddressOn(config, nic, address)?.id ?? address;
 }

@@ -1,5 +1,5 @@
 /**
- * Manages this node's floating addresses as packages arrive and leave (rules N3 to N7).
+ * Manages this node's virtual IPs as packages arrive and leave (rules N3 to N7).
  *
  *   membership ──may serve, lease──▶ job ──▶ gate request ──▶ write-gate
  *                                     │                        │
@@ -114,7 +114,7 @@ export function stopServingIfLeaseExpired(context: TakeoverContext): void {
 }
 
 /**
- * Updates the state of the floating addresses, and of the gate (the nftables rules that block them without a lease),
+ * Updates the state of the virtual IPs, and of the gate (the nftables rules that block them without a lease),
  * from one input.
  */
 export function applyInputToFloatingAddresses(context: TakeoverContext, input: Input): void {
@@ -173,7 +173,7 @@ function handleProbeParts(context: TakeoverContext): void {
   }
 }
 
-/** Handles the kernel's response to a change of floating addresses. */
+/** Handles the kernel's response to a change of virtual IPs. */
 export function handleFloatingChangeResult(
   context: TakeoverContext,
   { id, failed }: Input & { kind: 'host-changed' },
@@ -198,14 +198,14 @@ function announceMovedAddress(
   });
 }
 
-/** Discards the floating address records of a NIC that has disappeared or been replaced. */
+/** Discards the virtual IP records of a NIC that has disappeared or been replaced. */
 export function forgetFloatingAddressesOnNic(context: TakeoverContext, nic: string): void {
   const { until } = context.state.floating;
   for (const key of Object.keys(until)) if (key.startsWith(`${nic} `)) delete until[key];
   forgetMacvlan(context, nic);
 }
 
-/** Evaluates the floating addresses. It runs after the interface failover, because the addresses follow the active NICs. */
+/** Evaluates the virtual IPs. It runs after the interface failover, because the addresses follow the active NICs. */
 export function advanceFloatingAddresses(context: TakeoverContext, input: Input): void {
   const { state, now } = context;
   if (!state.ready) return;
@@ -250,7 +250,7 @@ const INPUTS_FORCING_EVALUATION: ReadonlySet<Input['kind']> = new Set([
 ]);
 
 /**
- * Returns every value that determines where the floating addresses belong, apart from what `INPUTS_FORCING_EVALUATION`
+ * Returns every value that determines where the virtual IPs belong, apart from what `INPUTS_FORCING_EVALUATION`
  * reports. Evaluating on every input instead takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
  */
 function decisionInputs(context: TakeoverContext): DecisionInputs {
@@ -300,7 +300,7 @@ function handleLeaseExtension(context: TakeoverContext): void {
 }
 
 /**
- * Adopts the floating addresses that an earlier daemon left, when the NICs are first read. They stay in place until it
+ * Adopts the virtual IPs that an earlier daemon left, when the NICs are first read. They stay in place until it
  * is known whether this node may still serve them (rule N7).
  */
 export function adoptLeftoverFloatingAddresses({ env, state, now }: TakeoverContext): void {
@@ -468,7 +468,7 @@ export function nextFloatingAddressWorkAt(env: NodeEnvironment, { floating, rela
 }
 
 /**
- * Returns whether this node may announce the floating address on that NIC. It is checked before every frame, because
+ * Returns whether this node may announce the virtual IP on that NIC. It is checked before every frame, because
  * only the active node with a valid lease may announce (invariant S9).
  */
 export function mayAnnounce(context: TakeoverContext, nic: string, address: string): boolean {
@@ -485,7 +485,7 @@ export function mayAnnounce(context: TakeoverContext, nic: string, address: stri
 }
 
 /**
- * Returns whether the gate (baton's nftables rules) blocks all floating addresses and nothing of any package is left on
+ * Returns whether the gate (baton's nftables rules) blocks all virtual IPs and nothing of any package is left on
  * this node, except what failed to stop cleanly.
  */
 export function hasReleasedAllPackages(context: TakeoverContext): boolean {
@@ -498,7 +498,7 @@ export function hasReleasedAllPackages(context: TakeoverContext): boolean {
   return !usesGate(env.cluster) || state.floating.gate.known?.leaseEnd === null;
 }
 
-/** Returns the floating addresses of these networks that are on the NIC or its macvlans, for the status output. */
+/** Returns the virtual IPs of these networks that are on the NIC or its macvlans, for the status output. */
 export function floatingAddressesOnNic(
   { env }: Pick<TakeoverContext, 'env'>,
   nic: string,

@@ -1,5 +1,5 @@
 /**
- * Removes the floating addresses that only an earlier configuration had, or had on other NICs. An earlier daemon left
+ * Removes the virtual IPs that only an earlier configuration had, or had on other NICs. An earlier daemon left
  * them here, and another node may be serving them by now. They are removed before the gate (baton's nftables rules) is
  * first rewritten, because the new rules block only the current configuration's addresses (rule G1).
  */
@@ -16,7 +16,7 @@ import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { CLOSED_GATE, usesGate } from './gate-request.js';
 
 /**
- * Removes an earlier configuration's floating addresses on the first observation. NICs that are no longer configured
+ * Removes an earlier configuration's virtual IPs on the first observation. NICs that are no longer configured
  * are not observed, so all recorded addresses are deleted from them and the netlink worker ignores the missing ones.
  */
 export function removeFormerFloatingAddresses(context: TakeoverContext): void {
@@ -66,7 +66,7 @@ export function handleFormerAddressesRemoved(context: TakeoverContext): void {
 }
 
 /**
- * Forgets the floating addresses of the earlier configuration. If the current configuration uses no gate (nftables
+ * Forgets the virtual IPs of the earlier configuration. If the current configuration uses no gate (nftables
  * rules), the old rules have nothing left to block and are emptied.
  */
 function forgetFormerAddresses({ env, state, out }: TakeoverContext): void {

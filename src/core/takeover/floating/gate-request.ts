@@ -149,8 +149,8 @@ function stateOf({ held, leaseEnd }: DesiredGateState): 'open' | 'closed' {
 }
 
 /**
- * Handles the report that another program flushed baton's nftables rules. They have been restored with all floating
- * addresses blocked.
+ * Handles the report that another program flushed baton's nftables rules. They have been restored with all virtual
+ * IPs blocked.
  */
 export function handleGateRulesFlushed(context: TakeoverContext, text: string): void {
   const { gate } = context.state.floating;

@@ -1,6 +1,6 @@
 /**
- * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the floating
- * addresses. While that stays the same, no new evaluation is needed.
+ * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the virtual
+ * IPs. While that stays the same, no new evaluation is needed.
  */
 import type { Ms } from '../../input.js';
 import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';

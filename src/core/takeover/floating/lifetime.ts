@@ -1,5 +1,5 @@
 /**
- * Manages the kernel lifetime of floating addresses. The kernel removes an address that is not renewed, which protects
+ * Manages the kernel lifetime of virtual IPs. The kernel removes an address that is not renewed, which protects
  * the network if the daemon dies and its nftables rules fail to block the address. Lifetimes are in whole seconds. With
  * the setting `fence: lifetime`, no address outlives the lease.
  */

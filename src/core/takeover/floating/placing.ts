@@ -1,5 +1,5 @@
 /**
- * Reconciles the floating addresses in the kernel: where each should be, where it is or is about to be, and the steps
+ * Reconciles the virtual IPs in the kernel: where each should be, where it is or is about to be, and the steps
  * in between.
  *
  *   desired ───┐
@@ -61,7 +61,7 @@ export interface AddressLocation {
   address: Address;
 }
 
-/** Returns where each floating address will be once all requested changes are done. */
+/** Returns where each virtual IP will be once all requested changes are done. */
 function expectedLocations({ env, state }: TakeoverContext): Map<string, AddressLocation[]> {
   const found = new Map<string, AddressLocation[]>();
   const put = (location: AddressLocation): void => {
@@ -266,7 +266,7 @@ function labelField({ env }: TakeoverContext, { label }: FloatingAddress, nic: s
   return label === undefined ? {} : { label: labelOnInterface(env.cluster, label, nic) };
 }
 
-/** Returns the addresses whose prefix routes make one for the floating address unnecessary. */
+/** Returns the addresses whose prefix routes make one for the virtual IP unnecessary. */
 function stationaryOn(
   { env, state }: TakeoverContext,
   { net, prefix }: FloatingAddress,

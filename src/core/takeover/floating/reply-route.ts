@@ -1,5 +1,5 @@
 /**
- * Ensures that a floating address has a route back to its clients, without which it cannot answer. An address without a
+ * Ensures that a virtual IP has a route back to its clients, without which it cannot answer. An address without a
  * prefix length brings no route, so it depends on the node's own addresses and routes. An IPv6 address that no route
  * covers is added as a /64, the size of an IPv6 subnet (RFC 4291 section 2.5.1). IPv4 has no such rule, so baton raises
  * an alarm there, as it does if IPv6 is disabled.
@@ -22,7 +22,7 @@ export function isSingle({ family, prefixLength }: Pick<IpPrefix, 'family' | 'pr
   return prefixLength === (family === 4 ? 32 : 128);
 }
 
-/** Returns the floating address with the prefix length that it needs on this node. */
+/** Returns the virtual IP with the prefix length that it needs on this node. */
 export function withPrefixLengthForReplies(context: TakeoverContext, floating: FloatingAddress): FloatingAddress {
   const { prefix } = floating;
   if (prefix.family === 4 || hasReplyRoute(context, floating)) return floating;
@@ -68,7 +68,7 @@ function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): U
   return hasReplyRoute(context, floating) ? null : 'no-route';
 }
 
-/** Raises an alarm for each floating address that this node may have to serve and could not. */
+/** Raises an alarm for each virtual IP that this node may have to serve and could not. */
 export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
   const { env, state, now } = context;
   const mine = new Set(env.cluster.packages.flatMap(({ name, nodes }) => (nodes.includes(env.self.name) ? name : [])));

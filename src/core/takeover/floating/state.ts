@@ -1,4 +1,4 @@
-/** Defines the state of this node's floating addresses, as plain data. */
+/** Defines the state of this node's virtual IPs, as plain data. */
 import type { DecisionInputs } from '../../base/equality.js';
 import type { Address, Ms } from '../../input.js';
 import type { StateVersion } from '../../membership/replication/cluster-state.js';
@@ -13,7 +13,7 @@ import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState 
 import type { PeerRelease } from '../../membership/fencing/exclusive.js';
 
 /**
- * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all floating addresses
+ * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all virtual IPs
  * if `leaseEnd` is null.
  */
 export interface DesiredGateState {
@@ -115,7 +115,7 @@ export interface FloatingAddressesState {
   /** It is absent if the driver has not asked for these checks, as in recordings from older versions. */
   firstClaims?: FirstClaimsState;
   /**
-   * Maps each floating address that could not answer clients on this node, for example for lack of a route, to the time
+   * Maps each virtual IP that could not answer clients on this node, for example for lack of a route, to the time
    * at which that began.
    */
   unanswerable?: Record<string, Ms>;
@@ -166,7 +166,7 @@ export interface FloatingAddressesState {
   macvlans: Record<string, MacvlanState>;
   macTests: MacReachabilityTestsState;
   /**
-   * The values on which the last evaluation of the floating addresses was based. They are compared to skip needless
+   * The values on which the last evaluation of the virtual IPs was based. They are compared to skip needless
    * evaluations.
    */
   facts: DecisionInputs;

@@ -1,5 +1,5 @@
 /**
- * Returns whether the repair of an address must wait. When another program adds or removes a floating address on this
+ * Returns whether the repair of an address must wait. When another program adds or removes a virtual IP on this
  * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
 import type { Cause } from '../../reporting/cause.js';

@@ -1,6 +1,6 @@
 /**
- * Looks up this node's configured networks and NICs. It also determines the local NIC on which a network's floating
- * addresses belong.
+ * Looks up this node's configured networks and NICs. It also determines the local NIC on which a network's virtual
+ * IPs belong.
  */
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { ClusterNode, Net, NodeNet } from '../../../config/cluster.js';
@@ -59,7 +59,7 @@ export function describePortMembership(observed: NicObservation): string | null 
 }
 
 /**
- * Returns the local NIC on which the network's floating addresses belong. During an interface failover, it is the
+ * Returns the local NIC on which the network's virtual IPs belong. During an interface failover, it is the
  * destination NIC.
  */
 export function activeNicForNet({ env, state }: Pick<TakeoverContext, 'env' | 'state'>, net: string): string | null {

@@ -27,7 +27,7 @@ export const NIC_SYSCTLS: readonly Setting[] = [
   { name: 'ipv6/conf/{nic}/autoconf', value: '0', role: 'standby' },
 ];
 
-/** The sysctl that is set where removing a floating address would also remove the host's own address. */
+/** The sysctl that is set where removing a virtual IP would also remove the host's own address. */
 export const PROMOTE_SECONDARIES_SYSCTL = 'ipv4/conf/{nic}/promote_secondaries';
 
 /** The sysctls that are read but not written at startup. Readiness checks and announcements use them. */

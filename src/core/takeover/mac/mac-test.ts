@@ -1,5 +1,5 @@
 /**
- * Tests whether this node can send from a floating address's own MAC. Switches with port security and some hypervisors
+ * Tests whether this node can send from a virtual IP's own MAC. Switches with port security and some hypervisors
  * allow only one MAC per port. Before an address is put on its macvlan, a test frame is sent and the peers report
  * whether they received it.
  *
@@ -43,7 +43,7 @@ const ASK_SOON: Ms = 5000;
 const PROBED_NEIGHBORS_MAX = 4;
 
 /**
- * Starts and ends the tests of whether the network accepts a floating address's own MAC, as the addresses of the
+ * Starts and ends the tests of whether the network accepts a virtual IP's own MAC, as the addresses of the
  * `served` packages come and go.
  */
 export function startOrEndMacReachabilityTests(context: TakeoverContext, served: ReadonlySet<string>): void {
@@ -105,7 +105,7 @@ function usedBefore(context: TakeoverContext, name: string, nic: string, mac: st
   return isLeft === true ? 'plain' : 'wait';
 }
 
-/** Returns an IPv4 floating address with that MAC to probe for, if there is one. */
+/** Returns a virtual IPv4 address with that MAC to probe for, if there is one. */
 function probeAddressFor({ env }: TakeoverContext, mac: string, net: string): FloatingAddress['prefix'] | undefined {
   const mine = floatingAddresses(env.cluster).filter((x) => x.mac === mac && x.net === net);
   return mine.find(({ prefix }) => prefix.family === 4)?.prefix;

@@ -1,5 +1,5 @@
 /**
- * Manages the macvlans that hold floating addresses with their own MAC, on the active NIC of their network. They are
+ * Manages the macvlans that hold virtual IPs with their own MAC, on the active NIC of their network. They are
  * created at startup, in the down state, on every NIC that may ever need one. While down they are invisible on the
  * wire, and a failover only has to bring one up.
  *
@@ -42,7 +42,7 @@ function isInPlace({ nic, mac }: MacvlanSpec, observed: NicObservation): boolean
   return observed.below === nic && observed.mac === mac;
 }
 
-/** Returns whether the macvlan holds a floating address or is about to. */
+/** Returns whether the macvlan holds a virtual IP or is about to. */
 export function isMacvlanInUse({ env, state }: TakeoverContext, name: string): boolean {
   const { ordered } = state.floating;
   // An address counts as gone once the kernel has acknowledged its deletion, even before the interface is read again.
@@ -67,7 +67,7 @@ export function isMacUnusedOnOtherNics(context: TakeoverContext, mac: string, na
 }
 
 /**
- * Creates the missing macvlans and sets the unused ones down. `wanted` lists the interfaces on which floating addresses
+ * Creates the missing macvlans and sets the unused ones down. `wanted` lists the interfaces on which virtual IPs
  * belong now.
  */
 export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<string>): void {
@@ -128,8 +128,8 @@ const SETTINGS_V4: readonly [string, string][] = [
 ];
 
 /**
- * Returns the IPv6 sysctls of a macvlan. It gets no link-local or autoconfigured address, so that only the floating
- * addresses send from its MAC, and IPv6 is disabled if it has no IPv6 address to hold. MLDv1 is forced because it
+ * Returns the IPv6 sysctls of a macvlan. It gets no link-local or autoconfigured address, so that only the virtual
+ * IPs send from its MAC, and IPv6 is disabled if it has no IPv6 address to hold. MLDv1 is forced because it
  * reports leaving a group once (RFC 2710 section 4). MLDv2 repeats that up to a second later (RFC 3810 section 6.1),
  * when another node may be using the MAC.
  */

@@ -7,7 +7,7 @@ import type { Ms } from '../../input.js';
 /** The test of one MAC address on one NIC. */
 export interface MacReachabilityTest {
   /**
-   * Whether the test is for a floating address's MAC (`floating`), or for the primary's MAC in an interface failover
+   * Whether the test is for a virtual IP's MAC (`floating`), or for the primary's MAC in an interface failover
    * (`follow`).
    */
   of: 'floating' | 'follow';

@@ -1,5 +1,5 @@
 /**
- * Determines the interface on which a floating address belongs on this node: a NIC, or the macvlan that has the
+ * Determines the interface on which a virtual IP belongs on this node: a NIC, or the macvlan that has the
  * address's MAC.
  */
 import { macvlanName } from '../../wire/macvlan.js';

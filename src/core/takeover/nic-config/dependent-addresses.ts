@@ -57,7 +57,7 @@ export function endangersSecondaries({ state }: TakeoverContext, observed: NicOb
 }
 
 /**
- * Records that removing a floating address may also have removed its secondaries, so that no other program is blamed.
+ * Records that removing a virtual IP may also have removed its secondaries, so that no other program is blamed.
  * That happens if `promote_secondaries` is off, for example because /proc/sys is read-only.
  */
 export function markSecondariesRemoved({ env, state, now }: TakeoverContext, nic: string, address: Address): void {

@@ -57,7 +57,7 @@ const ADOPTION_MS: Ms = 10_000;
  */
 const GRACE_TIMEOUTS = 2;
 
-/** Answers questions about the floating addresses in the kernel. */
+/** Answers questions about the virtual IPs in the kernel. */
 export interface FloatingAddressQueries {
   /** Returns whether the addresses are ready for a program of that package to use. */
   areReady(name: string, addresses: readonly FloatingAddress[]): boolean;

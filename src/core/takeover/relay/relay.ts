@@ -1,5 +1,5 @@
 /**
- * The entry point for relayed moves, which the floating addresses' evaluation calls. `state.relays` exists only while
+ * The entry point for relayed moves, which the virtual IPs' evaluation calls. `state.relays` exists only while
  * this node has something to do with such a move.
  */
 import type { Input, Ms } from '../../input.js';
@@ -132,7 +132,7 @@ function announceAfterDrain(context: TakeoverContext, name: string): void {
   }
 }
 
-/** Reports this node's progress to the other nodes. Call it after the floating addresses have been evaluated. */
+/** Reports this node's progress to the other nodes. Call it after the virtual IPs have been evaluated. */
 export function reportRelayProgress(context: TakeoverContext): void {
   if (context.state.relays !== undefined) sendRelayReports(context, context.state.relays);
 }

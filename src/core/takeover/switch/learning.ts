@@ -295,7 +295,7 @@ function summarizeRoutes(destinations: readonly string[]): string {
 /**
  * Returns an address on the interface that a DHCP client assigned, if there is one. Moving it would take it away from
  * the interface where the client expects it. An IPv4 address with a lifetime counts as a DHCP address unless it is a
- * floating address, including one that the configuration file no longer lists.
+ * virtual IP, including one that the configuration file no longer lists.
  */
 export function dhcpAddressOn(context: TakeoverContext, seen: NicObservation): Address | undefined {
   return seen.addresses.find(

@@ -262,7 +262,7 @@ function findDrift(
   wanted: NicConfig,
 ): Drift {
   const owned = managedAddressKeys(context, own);
-  // An address that was a floating address in an earlier configuration counts as missing. It is about to be removed,
+  // An address that was a virtual IP in an earlier configuration counts as missing. It is about to be removed,
   // and is added again as this node's own address.
   const alive = new Set(
     active.addresses.filter((x) => !hasFailedDad(x) && !isFormerFloatingAddress(context, x)).map(addressKey),

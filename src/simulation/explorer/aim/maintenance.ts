@@ -42,7 +42,7 @@ function pauseDuringGateWrite(random: Random): GeneratedClusterAndSchedule {
   };
 }
 
-/** Manually adds a floating address back on the node that it just left, while that node serves another package. */
+/** Manually adds a virtual IP back on the node that it just left, while that node serves another package. */
 function leftover(random: Random): GeneratedClusterAndSchedule {
   const generated = buildClusterFromSpec('leftover', { nodes: 2, arbiter: 'etcd', packages: TWO_PACKAGES });
   const at = FIRST_INJECTION_MS + random.between(100, 1500);
@@ -249,7 +249,7 @@ function addressesChange(random: Random): GeneratedClusterAndSchedule {
   };
 }
 
-/** Manually adds a floating address, followed by an unmanaged address in the same subnet. */
+/** Manually adds a virtual IP, followed by an unmanaged address in the same subnet. */
 function serviceAddressFirst(random: Random): GeneratedClusterAndSchedule {
   const generated = buildClusterFromSpec('service-address-first', { nodes: 3 });
   const to = pick(random, ['alpha', 'beta']);
@@ -260,7 +260,7 @@ function serviceAddressFirst(random: Random): GeneratedClusterAndSchedule {
 }
 
 /**
- * Lets a conflicting host use a floating address without announcing it, so that only a query for the address reveals
+ * Lets a conflicting host use a virtual IP without announcing it, so that only a query for the address reveals
  * it.
  */
 function silentConflictingHost(random: Random): GeneratedClusterAndSchedule {

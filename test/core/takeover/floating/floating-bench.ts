@@ -1,5 +1,5 @@
 /**
- * A test bench for floating addresses, with a model kernel, a model gate, and a serving permission that the test sets.
+ * A test bench for virtual IPs, with a model kernel, a model gate, and a serving permission that the test sets.
  * The netlink worker and the gate each process their queue in order, when the test allows it. Like the kernel's gate,
  * the model gate closes by itself when its lease ends.
  */
@@ -77,7 +77,7 @@ export class FloatingBench {
   };
   readonly verdicts: Record<string, NicHealthVerdict> = {};
   readonly journal: JournalEntry[] = [];
-  /** The announcements of floating addresses that were sent. */
+  /** The announcements of virtual IPs that were sent. */
   readonly frames: { nic: string; at: Ms; address: string; until: Ms | undefined }[] = [];
   /** The ARP probes and neighbor solicitations that were sent. */
   readonly probes: { nic: string; at: Ms; address: string }[] = [];

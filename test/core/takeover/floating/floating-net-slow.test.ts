@@ -1,5 +1,5 @@
 /**
- * Tests how a node learns from the network about its floating addresses: verification by peers, and conflicts with
+ * Tests how a node learns from the network about its virtual IPs: verification by peers, and conflicts with
  * other nodes or hosts.
  */
 import { describe, expect, it } from 'vitest';

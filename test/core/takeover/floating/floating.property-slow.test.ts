@@ -1,5 +1,5 @@
 /**
- * Tests floating addresses under any order of lease grants and losses, cluster state changes, a stalled netlink worker
+ * Tests virtual IPs under any order of lease grants and losses, cluster state changes, a stalled netlink worker
  * or gate, failures, tampering and crashes.
  *
  * In CI, test/core/takeover/floating/floating.test.ts covers this feature.

@@ -1,5 +1,5 @@
 /**
- * Tests a daemon run with a changed configuration file. Floating addresses that only the previous file had are removed
+ * Tests a daemon run with a changed configuration file. Virtual IPs that only the previous file had are removed
  * before the first gate write, after which the gate no longer blocks them. They are never mistaken for the node's own
  * addresses.
  */

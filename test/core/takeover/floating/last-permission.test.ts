@@ -1,5 +1,5 @@
 /**
- * Tests whether the serving permission has changed since the last check, which decides whether floating addresses need
+ * Tests whether the serving permission has changed since the last check, which decides whether virtual IPs need
  * to be checked again.
  */
 import { expect, it } from 'vitest';

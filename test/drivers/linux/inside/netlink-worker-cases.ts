@@ -117,7 +117,7 @@ export async function wholeSwitch() {
 }
 
 /**
- * Queues an interface failover and a change that adds a floating address, and returns the worker's next messages.
+ * Queues an interface failover and a change that adds a virtual IP, and returns the worker's next messages.
  * `isRefused` makes the second change fail.
  */
 export async function failoverWithFloatingAddress(isJoined: boolean, isRefused: boolean) {
@@ -431,7 +431,7 @@ export async function overflow() {
 }
 
 /**
- * Returns the messages that the gate receives while a floating address is added to and removed from `lo`, a NIC without
+ * Returns the messages that the gate receives while a virtual IP is added to and removed from `lo`, a NIC without
  * ARP, and a cluster NIC.
  */
 export async function realServer() {
@@ -457,7 +457,7 @@ export async function realServer() {
     await poll(() => heard.length >= times, { withinMs: 5000, everyMs: 10 });
   };
   await said(1);
-  // This is not a floating address, so it must cause no message.
+  // This is not a virtual IP, so it must cause no message.
   ip('addr add 10.7.0.101/32 dev lo');
   for (const [i, change] of changes.entries()) {
     ip(change);

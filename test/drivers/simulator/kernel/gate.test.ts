@@ -37,7 +37,7 @@ function addFloatingAddresses(): void {
   addAddress(host, nic, { family: 6, local: FLOATING6, prefixLength: 128, scope: 0, flags: 0x02 });
 }
 
-/** Returns whether the host answers a client that has no neighbor entry for the floating address. */
+/** Returns whether the host answers a client that has no neighbor entry for the virtual IP. */
 function answers(): boolean {
   let answered = false;
   other.neighbours.flush('eth0', false);
