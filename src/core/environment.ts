@@ -22,6 +22,8 @@ export interface AcceptedHeartbeat {
   sequence: number;
   /** The parts of the heartbeat that the health stage does not consume itself. */
   parts: HeartbeatPart[];
+  /** Set if the heartbeat has changed the health of the peer, or of the path on which it arrived. */
+  hasChangedHealth?: true;
 }
 
 /** The state of one package on this node. */

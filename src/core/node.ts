@@ -300,10 +300,10 @@ export class Node {
       return true;
     }
     if (input.kind !== 'datagram-received' || env.mail.length > 0 || state.health.isRolledBack) return false;
-    // A peer's report can change the health of a NIC, which is always logged and may call for a failover.
-    if (env.heard.length > 0 && out.some(({ kind }) => kind === 'journal')) return false;
+    const { node = '', parts = [], hasChangedHealth } = env.heard[0] ?? {};
+    // A peer that has come online or has left may call for an election or a failover.
+    if (hasChangedHealth) return false;
     // A duplicate, or a heartbeat that has only check results, leaves no parts for the later stages.
-    const { node = '', parts = [] } = env.heard[0] ?? {};
     if (parts.every(({ kind }) => kind === PART_KIND.prerequisites)) {
       placement.exchangePackagePrerequisites(this.#context(state.packages, now, out), input);
       return true;

@@ -277,9 +277,9 @@ class Daemon {
       keepCodeInMemory();
     };
     this.#journal.follow(() => pace.noteActivity());
-    this.#journal.follow(({ to }) => to === 'alive' && this.#files.markTested());
-    // Rule P4
-    this.#journal.follow(({ event }) => event === 'node-restored' && void this.#stop('restart', 're-exec'));
+    engine.onFirstPeer = () => this.#files.markTested();
+    // Rule P4: only a new run has sequence numbers that were never used.
+    engine.onRolledBack = () => void this.#stop('restart', 're-exec');
     // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
     engine.onPeerService = (entry) => this.#journal.addToUptimeLog(entry);

@@ -406,8 +406,12 @@ export class Daemon {
     if (!run) return;
     const now = run.driver.now();
     this.#options.stepping?.(input, run.node, now);
+    const wasRolledBack = run.node.state.health.isRolledBack;
     const actions = run.node.step(now, input);
     this.#record(run, now, input, actions);
+    // Rule P4: the daemon begins a new run.
+    if (run.node.state.health.isRolledBack && !wasRolledBack && !this.#ending)
+      run.driver.later(APPLY_MS, () => this.#reExecute());
     for (const action of actions) this.#handleAction(run, action);
     this.#options.stepped?.(input, actions, run.node);
     // Discard any cryptographic calls that the invariant checkers made, so that they are not recorded.
@@ -428,8 +432,6 @@ export class Daemon {
   #handleAction(run: Run, action: Action): void {
     const { journal, host } = this.#options;
     if (action.kind === 'journal') journal(host.clock.toSimulationTime(action.entry.at - run.offsetMs), action.entry);
-    if (action.kind === 'journal' && action.entry.event === 'node-restored' && !this.#ending)
-      run.driver.later(APPLY_MS, () => this.#reExecute());
     if (action.kind === 'answer-operator') {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);

@@ -69,8 +69,9 @@ export function handleInput(context: TakeoverStageContext, input: Input): void {
   countArpActions(context.state.announcer, context.out, context.now);
   if (context.reachability.announcedAt > (context.state.announcer.repeatedAt ?? NEVER))
     announceUnreachablePackages(buildStepContext(context, currentPermission(context, false)), context.reachability);
+  const { jobChanges } = context.state.floating;
   handleInputForHost(context, input);
-  handleInputForProviders(context, input);
+  handleInputForProviders(context, input, context.state.floating.jobChanges > jobChanges);
   if (hasPathTestWork(context)) handleInputForPathTests(context, input);
   // The report comes last, or the peers would take an address that awaits its provider for a confirmed one.
   if (context.state.floating.hasUnreportedChange) reportPackagesToPeers(context);
@@ -125,12 +126,12 @@ function handleInputForPathTests(stage: TakeoverStageContext, input: Input): voi
 function handleInputForProviders(
   { env, state, now, health, membership, out }: TakeoverStageContext,
   input: Input,
+  hasJobChanged: boolean,
 ): void {
   if (state.provider === undefined && providerTargets(env.cluster).length === 0) return;
   const provider = (state.provider ??= initialProviderState());
   if (state.stopping?.phase === 'done') return void (provider.dueAt = null);
-  // Every change of a package's state is logged, so NIC traffic that caused no event has changed nothing here.
-  const isIdle = isNicTrafficInput(input) && !out.some(({ kind }) => kind === 'journal');
+  const isIdle = isNicTrafficInput(input) && !hasJobChanged;
   if (isIdle && now < (provider.dueAt ?? Infinity)) return;
   const leaseEnd = isInMaintenance(env, membership) ? null : member.leaseEnd(env, membership, now);
   advanceProviderAddresses({ env, state, provider, now, out }, health, leaseEnd, input);

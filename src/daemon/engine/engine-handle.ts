@@ -21,6 +21,8 @@ export class EngineHandle {
   wasReady = false;
   onReady: () => void = () => {};
   beforeAnswer: () => void = () => {};
+  onFirstPeer: () => void = () => {};
+  onRolledBack: () => void = () => {};
   onPeerService: (entry: PeerBatchEntry) => void = () => {};
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
@@ -112,6 +114,12 @@ export class EngineHandle {
         this.beforeAnswer();
         this.#waiting.get(message.id)?.(message);
         this.#waiting.delete(message.id);
+        break;
+      case 'first-peer':
+        this.onFirstPeer();
+        break;
+      case 'rolled-back':
+        this.onRolledBack();
         break;
       case 'peer-service':
         this.onPeerService(message.entry);

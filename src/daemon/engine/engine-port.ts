@@ -90,6 +90,10 @@ export type MessageFromEngine =
   | { say: 'arbiter'; action: ArbiterAction }
   | { say: 'file'; action: ConfigFileAction }
   | { say: 'journal'; entries: JournalEntry[] }
+  /** Says that a peer is online for the first time in this run. */
+  | { say: 'first-peer' }
+  /** Says that the machine was rolled back, or cloned with its memory (rule P4). */
+  | { say: 'rolled-back' }
   | { say: 'peer-service'; entry: PeerBatchEntry }
   /** Delivers the first line of a new recording file. */
   | { say: 'recording'; start: string }

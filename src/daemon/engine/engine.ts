@@ -61,6 +61,8 @@ class Engine {
   readonly #keyring = new Keyring();
   readonly #calls = new CryptoCallRecorder();
   #inputs = 0;
+  #hasReportedPeer = false;
+  #hasReportedRollback = false;
   readonly #threads: DriverThreads;
   #configView: NodeConfigView;
   #recording: boolean;
@@ -269,7 +271,21 @@ class Engine {
     this.#resets?.observeStep(now, actions);
     if (this.#journal.length > 0) this.#sendToMain({ say: 'journal', entries: this.#journal.splice(0) });
     this.#hooks?.observeStep(now, actions);
+    if (input.kind === 'datagram-received' || input.kind === 'serial-received') this.#reportAfterHeartbeat();
     for (const { input: answer, afterMs } of answers) setTimeout(() => this.#handleInput(answer), afterMs);
+  }
+
+  /** Tells the main thread, once each, about the two effects of a heartbeat on which it must act. */
+  #reportAfterHeartbeat(): void {
+    const { peers, isRolledBack } = this.#node.state.health;
+    if (!this.#hasReportedPeer && Object.values(peers).some(({ health }) => health === 'alive')) {
+      this.#hasReportedPeer = true;
+      this.#sendToMain({ say: 'first-peer' });
+    }
+    if (!this.#hasReportedRollback && isRolledBack) {
+      this.#hasReportedRollback = true;
+      this.#sendToMain({ say: 'rolled-back' });
+    }
   }
 
   #performLocal(action: DaemonHandledAction): void {

@@ -58,17 +58,21 @@ function startWaiting(
   return setNicVerdict(context, net, nic, 'suspect', 'waiting', cause, evidence);
 }
 
-/**
- * Evaluates every NIC with carrier over the window that ends now. Returns whether any NIC is still suspect or its
- * verdict changed.
- */
-export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): boolean {
+export interface NicEvaluation {
+  /** Whether another evaluation must follow, because evidence is still missing or a verdict has just changed. */
+  isUnsettled: boolean;
+  hasVerdictChanged: boolean;
+}
+
+/** Evaluates every NIC with carrier over the window that ends now. */
+export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): NicEvaluation {
   const { env, state, now } = context;
   if (bridgedNetConfig(env, net.name).routed) return evaluateRoutedNic(context, net);
   const frames = missedFramesThreshold(env, worstNetFrameLossRate(context, net));
   const hearing = buildConnectivityMatrix(context, net, frames);
   const windowMs = frames * fullPollIntervalMs(env);
   let isUnsettled = false;
+  let hasVerdictChanged = false;
   for (const nic of nicsWithCarrier(state, net)) {
     const evidence = {
       nic: nic.key,
@@ -91,10 +95,11 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): b
     // Silence alone never clears a verdict: the witnesses of a failure may have failed too.
     if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic))
       continue;
-    isUnsettled =
-      applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
+    const result = applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs });
+    isUnsettled ||= result !== 'settled';
+    hasVerdictChanged ||= result === 'changed';
   }
-  return isUnsettled;
+  return { isUnsettled, hasVerdictChanged };
 }
 
 /** Returns whether the finding shows neither a fault of the NIC, nor that it works in both directions. */
@@ -123,12 +128,14 @@ function wasApartFrom(
   );
 }
 
-/** Evaluates this node's only NIC on a routed network. Returns whether it is still undecided or its verdict changed. */
-export function evaluateRoutedNic(context: HealthContext, net: NetState): boolean {
+/** Evaluates this node's only NIC on a routed network. */
+export function evaluateRoutedNic(context: HealthContext, net: NetState): NicEvaluation {
   const [nic] = nicsWithCarrier(context.state, net);
-  if (nic === undefined) return false;
+  if (nic === undefined) return { isUnsettled: false, hasVerdictChanged: false };
   const finding = diagnoseRoutedNic(context, net, nic);
-  return finding === 'undecided' || applyFinding(context, nic, finding, { targets: Object.keys(nic.targets) });
+  if (finding === 'undecided') return { isUnsettled: true, hasVerdictChanged: false };
+  const result = applyFinding(context, nic, finding, { targets: Object.keys(nic.targets) });
+  return { isUnsettled: result !== 'settled', hasVerdictChanged: result === 'changed' };
 }
 
 /**
@@ -151,35 +158,34 @@ function deferUntilWindowComplete(
   return open ? 'undecided' : finding;
 }
 
+/** Returns whether the NIC's verdict has `changed`, is still `open` for lack of evidence, or is `settled`. */
 function applyFinding(
   context: HealthContext,
   nic: NicState,
   finding: NicFinding,
   evidence: Record<string, unknown>,
-): boolean {
+): 'changed' | 'open' | 'settled' {
   const { env, now } = context;
   const net = bridgedNetConfig(env, nic.net);
   const { health, reason } = nic.verdict;
   switch (finding) {
     case 'undecided':
-      return health === 'suspect' && reason === 'missed';
+      return health === 'suspect' && reason === 'missed' ? 'open' : 'settled';
     case 'silent':
     case 'deaf':
     case 'mute':
     case 'unreachable':
       if (shouldMarkDown(context, net, nic, finding))
-        return setNicVerdict(context, net, nic, 'down', finding, finding, evidence);
-      return (
-        markWorking(context, net, nic, finding, evidence) ||
-        isAwaitingRxCounterUpdate(nic, env.cluster.timing.pollMs, now)
-      );
+        return setNicVerdict(context, net, nic, 'down', finding, finding, evidence) ? 'changed' : 'settled';
+      if (markWorking(context, net, nic, finding, evidence)) return 'changed';
+      return isAwaitingRxCounterUpdate(nic, env.cluster.timing.pollMs, now) ? 'open' : 'settled';
     case 'split':
     case 'one-way':
     case 'isolated':
     case 'unproven':
-      return markWorking(context, net, nic, finding, evidence);
+      return markWorking(context, net, nic, finding, evidence) ? 'changed' : 'settled';
     case 'up':
-      return markWorking(context, net, nic, undefined, evidence);
+      return markWorking(context, net, nic, undefined, evidence) ? 'changed' : 'settled';
   }
 }
 

@@ -87,7 +87,7 @@ function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(env), now));
   // A routed network has no polls to compare, so its only NIC is judged at once, and without full polling.
   const { routed } = bridgedNetConfig(env, net.name);
-  if (routed && evaluateRoutedNic(context, net)) handleNicHealthChange(context, net);
+  if (routed && evaluateRoutedNic(context, net).isUnsettled) handleNicHealthChange(context, net);
   if (sendLightPolls(context, net)) {
     startFullPollingOnSuspicion(context, net, 'target-missed', {});
     return;
@@ -123,14 +123,12 @@ function handleMissedPolls(context: HealthContext, net: NetState, misses: Missed
 }
 
 function wakeFull(context: HealthContext, net: NetState): void {
-  const { env, now, out } = context;
+  const { env, now } = context;
   const fullMs = fullPollIntervalMs(env);
   if (now >= net.checkDueAt) {
-    const before = out.length;
-    const isUnsettled = evaluateNicHealthOnNet(context, net);
+    const { isUnsettled, hasVerdictChanged } = evaluateNicHealthOnNet(context, net);
     if (isUnsettled) net.doubtUntil = Math.max(net.doubtUntil, now + (env.cluster.timing.pollMisses + 2) * fullMs);
-    // A new action, such as an entry in the event log, is the sign that a verdict has changed.
-    if (out.length > before) handleNicHealthChange(context, net);
+    if (hasVerdictChanged) handleNicHealthChange(context, net);
     net.checkDueAt = FAR_FUTURE;
   }
   if (now < net.pollDueAt) return;

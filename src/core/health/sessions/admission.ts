@@ -196,7 +196,7 @@ function isRetiredSenderAlive(
 
 /**
  * Rule P4: an echo of a number that this run has not sent proves that the machine was rolled back, or cloned with its
- * memory. The echo names the run, so it has no effect on the next one, which the daemon begins when it sees the event.
+ * memory. The echo names the run, so it has no effect on the next one, which the daemon then begins.
  */
 function detectRollback({ env, state, now, out }: HealthContext, peer: PeerState, heartbeat: Heartbeat): void {
   const { echoed } = sessionProof(env, heartbeat);
@@ -227,6 +227,7 @@ function acceptHeartbeat(
     state.sessions[peer.node]!.wordAt = now;
     handleKeyReport(peer, decodeKeyReport(heartbeat.parts, peer.sealedWith), now);
   }
+  const before = { peer: peer.health, path: path.state };
   recordPathActivity(context, peer, path, sequence, heartbeat);
   if (!shortConfigDigest(env).startsWith(heartbeat.digest)) {
     peer.otherFileAt = now;
@@ -245,7 +246,9 @@ function acceptHeartbeat(
   if (isNewest) applyFlags(context, peer, heartbeat);
   recordPeerHeartbeat(context, peer, isNewest ? heartbeat.left : peer.health === 'left');
   updateHeartbeatPathHealth(context, path);
-  dispatchParts(context, peer, incarnation, sequence, heartbeat, isNewest);
+  const parts = dispatchParts(context, peer, heartbeat, isNewest);
+  const hasChangedHealth = peer.health !== before.peer || path.state !== before.path;
+  env.heard.push({ node: peer.node, incarnation, sequence, parts, ...(hasChangedHealth && { hasChangedHealth }) });
   if (!heartbeat.asks && heartbeat.accepted !== env.incarnation) sendHeartbeat(context, peer, [], path);
   updateHeartbeatDeadlineForPeer(context, peer);
 }
@@ -283,14 +286,13 @@ function applyFlags(context: HealthContextWithoutActions, peer: PeerState, heart
   }
 }
 
+/** Handles the parts that belong to the health stage, and returns the others. */
 function dispatchParts(
   context: HealthContext,
   peer: PeerState,
-  incarnation: string,
-  sequence: number,
   heartbeat: Heartbeat,
   isNewest: boolean,
-): void {
+): HeartbeatPart[] {
   const { env } = context;
   const answersUs = heartbeat.accepted === env.incarnation;
   const parts: HeartbeatPart[] = [];
@@ -308,5 +310,5 @@ function dispatchParts(
     } else if (part.kind === LINK_PROBE_PART_KIND) handleProbePart(context, peer.node, part.bytes);
     else if (part.kind === CLOCK_PART_KIND) handleClockReport(context, peer, part, answersUs);
     else handleLinkReport(context, peer, part);
-  env.heard.push({ node: peer.node, incarnation, sequence, parts });
+  return parts;
 }

@@ -91,6 +91,7 @@ function serve(context: TakeoverContext, name: string, job: LocalPackageState, e
       if (!isNewPlacement) return;
       // The package was placed here again, and goes on without a restart.
       job.epoch = epoch;
+      context.state.floating.jobChanges++;
       const cause = causeOfStart(context, name, isNewPlacement);
       const evidence = { epoch: formatStateVersion(epoch) };
       return logEvent(context, { event: 'package', package: name, to: job.state, cause, evidence });
@@ -202,6 +203,7 @@ export function setJobState(
   logEvent(context, { event: 'package', package: name, from: job.state, to: state, cause, evidence });
   recordDecision(context, name, `${job.state} → ${state}`, cause, evidence, state);
   job.state = state;
+  context.state.floating.jobChanges++;
   if (job.servedByOther) delete job.servedByOther;
   job.since = now;
   switch (state) {

@@ -123,6 +123,8 @@ export interface FloatingAddressesState {
   hostRouteRepair?: { at: Ms; times: number };
   /** Set within a step in which a package has changed its state in a way that the peers must be told at once. */
   hasUnreportedChange?: true;
+  /** How often a package has changed its state or its epoch on this node. */
+  jobChanges: number;
   startedAt: Ms;
   /**
    * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease
@@ -189,6 +191,7 @@ export function initialFloatingState(now: Ms): FloatingAddressesState {
     startedAt: now,
     adopting: [],
     leaseEnd: null,
+    jobChanges: 0,
     gate: { known: null, pending: [], doubtful: [], refusals: 0, retryAt: 0, refused: '', again: false, lostAt: null },
     ordered: {},
     until: {},
