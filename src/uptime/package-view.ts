@@ -1,5 +1,5 @@
 /** Read-only queries for a package's current condition in a node's state. */
-import type { AlarmName } from '../core/reporting/cause.js';
+import { findPackageAlarm } from '../core/placement/reporting/package-alarm.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
@@ -39,16 +39,12 @@ export function packageStateOnNode(
   return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.header?.jobs[name] : undefined;
 }
 
-function packageAlarm({ state }: Node, what: AlarmName, name: string): Alarm | undefined {
-  return state.packages.alarms[`${what} ${name}`];
-}
-
 /** Returns the alarm, if any, that says that clients cannot use the package. */
-export function findPackageDownAlarm(node: Node, name: string): Alarm | undefined {
+export function findPackageDownAlarm({ state }: Node, name: string): Alarm | undefined {
   return (
-    packageAlarm(node, 'net-down-nowhere-to-go', name) ??
-    packageAlarm(node, 'check-failed-nowhere-to-go', name) ??
-    packageAlarm(node, 'package-down', name)
+    findPackageAlarm(state.packages, 'net-down-nowhere-to-go', name) ??
+    findPackageAlarm(state.packages, 'check-failed-nowhere-to-go', name) ??
+    findPackageAlarm(state.packages, 'package-down', name)
   );
 }
 

@@ -1,5 +1,5 @@
 /** Diagnoses each node from which no heartbeats arrive: it gives the likely reason, and what to do on that node. */
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
 import { adviseOnSilence } from '../../render/diagnosis/path-findings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';

@@ -2,7 +2,7 @@
  * Diagnoses voting for `baton doctor`: what this node is waiting for if there is no quorum, and whether it has a vote
  * itself.
  */
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { MembershipStatus, NodeStatus } from '../../core/status.js';
 import type { Diagnosis } from './diagnosis.js';

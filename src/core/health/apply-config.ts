@@ -70,6 +70,7 @@ function migratePeers({ env, state }: HealthContext, fresh: HealthState, before:
     fresh.peers[node] = { ...known, paths, hasPrivate, nets, nicCount, nics, dueAt: peer.dueAt, ...reroute };
   }
   state.peers = fresh.peers;
+  state.ignoredPeers = state.ignoredPeers.filter(({ node }) => node in state.peers);
 }
 
 function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster): void {

@@ -36,6 +36,7 @@ export function initialState(env: NodeEnvironment, now: Ms): HealthState {
     netOf: {},
     macs: {},
     sessions: {},
+    ignoredPeers: [],
     senders: {},
     double: null,
     startedAt: now,

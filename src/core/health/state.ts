@@ -149,6 +149,8 @@ export interface HealthState {
   /** The MAC address from which each NIC of another node last polled. */
   macs: Record<NicKey, string>;
   sessions: Record<string, PeerSession>;
+  /** The peers that are running although this node treats them as silent, oldest entry first. */
+  ignoredPeers: IgnoredPeer[];
   /** Set once a peer has proved that this daemon's memory is older than what it has sent (rule P4). */
   isRolledBack?: true;
   /** The live clone that uses this node's name, or null if there is none. */
@@ -225,7 +227,15 @@ export function nicsWithCarrier(state: HealthState, net: NetState): NicState[] {
   return withCarrier;
 }
 
+export interface IgnoredPeer {
+  node: string;
+  /** The peer has another key or configuration, or is behind a firewall. Each cause is also the code of its alarm. */
+  cause: 'other-key' | 'other-file' | 'heartbeats-blocked';
+}
+
 export interface DefaultRouteState {
+  family: 4 | 6;
+  table: number;
   /** Set while only packages have added such a route. */
   isOfPackage?: true;
   /** The gateways of the default routes, as last observed. */
@@ -234,4 +244,6 @@ export interface DefaultRouteState {
   nics?: string[];
   /** The time since which the default routes have been missing or dead. It is null while they may work. */
   since: Ms | null;
+  /** Set once that has lasted longer than an interface failover takes. */
+  hasFailed?: true;
 }

@@ -300,6 +300,14 @@ export interface DoubleRunState {
   noted: Record<string, StateVersion>;
 }
 
+export interface DiskTestState {
+  isWriting: boolean;
+  /** The time of the next test write, or the end of the wait for the current one. */
+  dueAt: Ms;
+  /** Set from a test that fails or hangs until a write succeeds. */
+  hasFailed?: true;
+}
+
 export interface OutboxEntry {
   /** The ID of the disk write that must complete before the message is sent. */
   after: number;
@@ -325,8 +333,10 @@ export interface MembershipState extends FailedRelayPaths {
   storeId: number;
   /** The ID of the latest successful disk write. */
   storedId: number;
-  /** `dueAt` is the time of the next test write, or the end of the wait for the current one. Absent in old recordings. */
-  diskTest?: { isWriting: boolean; dueAt: Ms };
+  /** Whether the latest write of the record that has ended was a failure. Test writes do not count. */
+  hasLastWriteFailed: boolean;
+  /** It is absent in old recordings. */
+  diskTest?: DiskTestState;
   /** This node's failing readiness tests. Absent if there are none. */
   failedTests?: ReadinessTest[];
   /** See `NodeHealthFlags.cannotNotify`. */
@@ -352,6 +362,8 @@ export interface MembershipState extends FailedRelayPaths {
   electAt: Ms;
   /** When a voter that refused a pre-vote last answered a coordinator that this node no longer hears. */
   peerAnsweredCoordinatorAt?: Ms;
+  /** The time at which this node met another coordinator. Only `elections/rival.ts` changes it. */
+  rivalSince?: Ms;
   /** Set once this daemon has won an election. */
   wasElected?: true;
   /** The number of election attempts since the last message from a coordinator. */

@@ -60,7 +60,7 @@ function findQuorumWait(context: MembershipContextWithoutActions): QuorumWait | 
   const { env, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
-  if (state.alarms['state-not-stored'] !== undefined) return { code: 'state-directory', voters: [] };
+  if (state.hasLastWriteFailed) return { code: 'state-directory', voters: [] };
   if (state.kind === 'solo')
     return { code: 'ping-target', voters: [...otherNodeNames(env)], hasTargets: hasPingTargets(env) };
   if (document === null) return waitingToForm(context);

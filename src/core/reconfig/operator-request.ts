@@ -171,7 +171,7 @@ function answerFromKnownRevision(
 }
 
 function hasPeerWithOtherConfig({ health }: ReconfigContext): boolean {
-  return Object.values(health.alarms).some(({ what }) => what === 'other-file');
+  return health.ignoredPeers.some(({ cause }) => cause === 'other-file');
 }
 
 function askCoordinator(context: ReconfigContext, pending: PendingConfigRequest): OperatorAnswer | null {

@@ -19,7 +19,8 @@ import type {
 import type { NodeEnvironment } from '../environment.js';
 import { withZone } from '../wire/ip.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
-import { gateStatus } from './floating/gate-request.js';
+import { gateStatus, isGateRefused } from './floating/gate-request.js';
+import { isUnanswerable } from './floating/reply-route.js';
 import { addressKey } from './nic-config/identity.js';
 import { primaryAndStandbyNics } from './host/own-nets.js';
 import { buildProgramStatuses, programStatuses } from './program/status.js';
@@ -110,15 +111,12 @@ export function localServiceFacts(
   now: Ms,
   pkg: Package,
 ): Omit<LocalServiceFacts, 'lacksDefaultRoute' | 'isProbablyCutOff'> {
-  const addresses = pkg.resources.filter((it) => it.kind === 'address');
+  const ids = pkg.resources.flatMap((it) => (it.kind === 'address' ? withZone(it.address.address, it.net) : []));
   const programState = state.programs[pkg.name];
   return {
-    isGateBlocked:
-      addresses.length > 0 && 'gate refused' in state.alarms && gateStatus({ env, state }, now) === 'closed',
-    cannotAnswer: addresses.some(
-      ({ address, net }) => `unanswerable ${withZone(address.address, net)}` in state.alarms,
-    ),
-    isContested: addresses.some(({ address, net }) => `conflict ${withZone(address.address, net)}` in state.alarms),
+    isGateBlocked: ids.length > 0 && isGateRefused(state.floating.gate) && gateStatus({ env, state }, now) === 'closed',
+    cannotAnswer: ids.some((id) => isUnanswerable(state, id, now)),
+    isContested: ids.some((id) => state.floating.rivals[id]?.involvesForeignHost),
     programs: programState && programStatuses(env, pkg, programState, now),
   };
 }

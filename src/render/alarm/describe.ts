@@ -1,5 +1,5 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus, AlarmSubject } from '../../core/status.js';
 import { catalogEntry } from './catalog.js';
 import type { AlarmEntry } from './entry.js';

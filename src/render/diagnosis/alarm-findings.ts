@@ -2,7 +2,7 @@
 import { catalogEntry } from '../alarm/catalog.js';
 import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
 import { networksDown } from '../alarm/service-state.js';
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { NodeStatus } from '../../core/status.js';
 import { locationText } from '../text/fault-text.js';
 import { absentFarNode } from './cable-ends.js';

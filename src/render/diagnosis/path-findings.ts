@@ -1,5 +1,5 @@
 /** Adds the locator's explanations to the findings about the nodes and interfaces that they make look faulty. */
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/foreign-heartbeats.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import { namesSwitchOrTrunk, silentNodesOf } from '../../core/health/quality/dead-parts.js';
 import { crosses } from '../../core/health/quality/suspects.js';
 import { nodeOf } from '../../core/health/state.js';

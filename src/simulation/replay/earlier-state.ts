@@ -17,6 +17,7 @@ import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-hea
 import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
 import type { SysctlChange } from '../../core/takeover/host/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
+import { copyFactsFromAlarms } from './facts-in-alarms.js';
 import { convertFlatNets } from './flat-nets.js';
 import { convertFlatTargets } from './flat-targets.js';
 import { upgradeAlarm } from '../../client/released-status.js';
@@ -55,6 +56,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
     if ('text' in check) check.failedWith ??= failureOfText(String(check.text)).code;
   for (const { runs } of Object.values(state.takeover.programs)) runs.forEach(migrateRun);
   upgradeAlarms(state, options);
+  copyFactsFromAlarms(state);
   return state;
 }
 

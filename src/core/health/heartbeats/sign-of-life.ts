@@ -6,7 +6,7 @@
 import type { Ms } from '../../input.js';
 import type { NodePresence, PollFrame } from '../../wire/poll-content.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { markPeerIgnored, unmarkPeerIgnored } from '../sessions/ignored-peers.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState } from './peer-state.js';
@@ -99,7 +99,6 @@ export function peerReachesNoTarget({ nets }: HealthState, node: string): boolea
 export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerState): void {
   const { env, state, now } = context;
   const { node, health } = peer;
-  const key = `heartbeats-blocked ${node}`;
   const isThere = health === 'alive' || health === 'left' || peer.paths.length === 0;
   // The other nodes send no heartbeats to a node that was removed from the cluster.
   const nets =
@@ -111,9 +110,9 @@ export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerSt
   const { nodeTimeoutMs } = env.cluster.timing;
   if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
     peer.onlyFramesFrom = null;
-    return clearAlarm(context, key);
+    return unmarkPeerIgnored(context, node, 'heartbeats-blocked');
   }
   // Wait before raising the alarm, because poll frames arrive slightly before heartbeats when a network recovers.
   peer.onlyFramesFrom ??= now;
-  if (now - peer.onlyFramesFrom >= nodeTimeoutMs) raiseAlarm(context, key, 'heartbeats-blocked', { node });
+  if (now - peer.onlyFramesFrom >= nodeTimeoutMs) markPeerIgnored(context, node, 'heartbeats-blocked');
 }

@@ -2,7 +2,6 @@
 import type { Ms } from '../../input.js';
 import { logEvent } from '../../reporting/journal.js';
 import type { LinkFaultStatus } from '../../reporting/link-status.js';
-import { findPeerKeyOrConfigMismatchAlarm } from '../sessions/foreign-heartbeats.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';
 import { receptions } from './access.js';
@@ -33,7 +32,7 @@ export function logDeadParts(context: HealthContext, net: NetState, quality: Net
   const silentSince = latestSilence(quality, now - outageMs);
   if (silentSince <= Math.max(now - windowMs, quality.deadPartLoggedAt ?? NEVER)) return;
   // Frames under another key or configuration file are dropped, but they do arrive.
-  if (findPeerKeyOrConfigMismatchAlarm(Object.values(state.alarms)) !== undefined) return;
+  if (state.ignoredPeers.length > 0) return;
   for (const { fault } of explainTable(context, net, buildPathTable(context, net))) {
     if (fault.state !== 'dead' || !namesSwitchOrTrunk(fault)) continue;
     quality.deadPartLoggedAt = now;

@@ -60,8 +60,8 @@ export function findMissingRoutes(
     if (nics.length === 0) return [];
     // If the addresses are in the node's own subnet and no default route was ever there, the clients may be local too.
     const hasRemoteClients =
-      Object.entries(state.waysOut).some(
-        ([key, known]) => key.startsWith(`${family} `) && nics.some(({ nic }) => known.nics?.includes(nic)),
+      Object.values(state.waysOut).some(
+        (known) => known.family === family && nics.some(({ nic }) => known.nics?.includes(nic)),
       ) || path.addresses.every((address) => !nics.some((nic) => isOnLink(nic, address)));
     const mayHaveOtherRoute = nics.some(({ routes }) =>
       routes.some((route) => mayLeadToClients(env.cluster, route, family)),

@@ -21,18 +21,24 @@ const MAIN_TABLE = 254;
 const UNICAST = 1;
 
 interface DefaultRoute {
-  /** The address family and routing table, each combination of which has its own default routes. */
   key: string;
+  family: 4 | 6;
+  table: number;
   nic: string;
   gateway: string | undefined;
   isOfPackage: boolean;
 }
 
+/** Each combination of an address family and a routing table has its own default routes. */
+const routeKey = (family: 4 | 6, table: number): string => `${family} ${table}`;
+
 const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
   routes.filter(isDefault).map(({ family, table, gateway, nextHops, protocol }) => {
     const ownHop = nextHops?.find((hop) => hop.nic === nic);
     return {
-      key: `${family} ${table}`,
+      key: routeKey(family, table),
+      family,
+      table,
       nic,
       gateway: gateway ?? ownHop?.gateway,
       isOfPackage: protocol === PACKAGE_ROUTE_PROTOCOL,
@@ -50,22 +56,25 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
   const found: Record<string, DefaultRoute[]> = {};
   for (const nic in env.host)
     for (const route of defaultRoutesOver(env.host[nic]!)) (found[route.key] ??= []).push(route);
-  for (const key in found) state.waysOut[key] ??= { via: [], since: null, isOfPackage: true };
+  for (const key in found) {
+    const { family, table } = found[key]![0]!;
+    state.waysOut[key] ??= { family, table, via: [], since: null, isOfPackage: true };
+  }
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
   const missing = findMissingRoutes(
     context,
     (family) =>
       state.otherDefaultRoutes?.includes(family) === true ||
-      Object.keys(found).some((key) => key.startsWith(`${family} `)),
+      Object.values(found).some((routes) => routes[0]!.family === family),
   );
   if (missing.length > 0) state.missingRoutes = missing;
   else if (state.missingRoutes) delete state.missingRoutes;
 }
 
-const MAIN_TABLE_ALARMS = { 4: `no-way-out 4 ${MAIN_TABLE}`, 6: `no-way-out 6 ${MAIN_TABLE}` };
+const MAIN_TABLE_KEYS = { 4: routeKey(4, MAIN_TABLE), 6: routeKey(6, MAIN_TABLE) };
 
-export function hasLostDefaultRoute({ alarms }: HealthState, family: 4 | 6): boolean {
-  return MAIN_TABLE_ALARMS[family] in alarms;
+export function hasLostDefaultRoute({ waysOut }: HealthState, family: 4 | 6): boolean {
+  return waysOut[MAIN_TABLE_KEYS[family]]?.hasFailed === true;
 }
 
 function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {
@@ -78,10 +87,13 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
   const mayWork = isLost ? known.isOfPackage : !routes.every((route) => isGatewaySilent(context, route));
   known.since = mayWork ? null : (known.since ?? now);
   const about = `no-way-out ${key}`;
-  if (known.since === null) return clearAlarm(context, about);
+  if (known.since === null) {
+    if (known.hasFailed) delete known.hasFailed;
+    return clearAlarm(context, about);
+  }
   if (now - known.since < ALARM_AFTER_MS) return;
-  const [family, table] = key.split(' ').map(Number) as [number, number];
-  const { via } = known;
+  known.hasFailed = true;
+  const { family, table, via } = known;
   raiseAlarm(context, about, 'no-way-out', {
     address: via[0],
     family,

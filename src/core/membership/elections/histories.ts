@@ -4,10 +4,10 @@
  */
 import { firstTermOfNewRange } from '../../configured/term-ranges.js';
 import type { Ms } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { isDeepEqual } from '../../base/equality.js';
 import { compareVersions, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
+import { forgetRivalCoordinator, noteRivalCoordinator } from './rival.js';
 import { followHigherTerm } from './role.js';
 import { scheduleElectionAt } from './election-timer.js';
 
@@ -57,13 +57,13 @@ export function handleRivalCoordinator(context: MembershipContext, election: Coo
   // An append that was sent before the role was passed on can arrive afterward (rule H2).
   const mayBeLate = election.inheritedLeaseEnd !== undefined && now < election.since + env.cluster.timing.nodeTimeoutMs;
   if (state.kind !== 'voting' || mayBeLate || state.peers[node]?.header?.role !== 'coordinator') return;
-  raiseAlarm(context, 'dual', 'dual', {}, { peer: node, term: state.record.term });
+  noteRivalCoordinator(context, { peer: node, term: state.record.term });
   followHigherTerm(context, nextOwnRange(context));
 }
 
 export function clearRivalAlarmIfDue(context: MembershipContext): void {
-  const alarm = context.state.alarms['dual'];
-  if (alarm !== undefined && context.now >= alarm.since + ALARM_MS) clearAlarm(context, 'dual');
+  const { rivalSince } = context.state;
+  if (rivalSince !== undefined && context.now >= rivalSince + ALARM_MS) forgetRivalCoordinator(context);
 }
 
 /**

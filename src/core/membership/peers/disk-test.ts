@@ -4,7 +4,7 @@
  */
 import type { Input, Ms } from '../../input.js';
 import { isRecordOnDisk } from '../replication/durable.js';
-import type { MembershipContext } from '../state.js';
+import type { DiskTestState, MembershipContext } from '../state.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 
 /** The ID of every test write. It is below that of any real write, so its result confirms none of those. */
@@ -19,13 +19,11 @@ export function testDiskIfDue(context: MembershipContext): void {
   const { state, now, out } = context;
   const { diskTest } = state;
   if (diskTest === undefined || now < diskTest.dueAt) return;
-  if (diskTest.isWriting)
-    return raiseAlarm(context, 'disk-test-failed', 'disk-test-failed', {
-      error: `it has not completed within ${TIMEOUT_MS / 1000} s`,
-    });
+  if (diskTest.isWriting) return failTest(context, diskTest, `it has not completed within ${TIMEOUT_MS / 1000} s`);
   // A node without a lease may be about to vote, and that write must not queue behind a test.
-  if (!isRecordOnDisk(state) || (!state.told.lease && !('disk-test-failed' in state.alarms))) return;
-  state.diskTest = { isWriting: true, dueAt: now + TIMEOUT_MS };
+  if (!isRecordOnDisk(state) || (!state.told.lease && !diskTest.hasFailed)) return;
+  diskTest.isWriting = true;
+  diskTest.dueAt = now + TIMEOUT_MS;
   out.push({ kind: 'store', id: TEST_WRITE_ID, record: state.record });
 }
 
@@ -35,8 +33,17 @@ export function recordDiskTestResult(
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
   const { state, now } = context;
-  if (state.diskTest === undefined) return;
-  state.diskTest = { isWriting: false, dueAt: now + (failed ? RETRY_MS : DISK_TEST_INTERVAL_MS) };
-  if (failed === undefined) clearAlarm(context, 'disk-test-failed');
-  else if (id === TEST_WRITE_ID) raiseAlarm(context, 'disk-test-failed', 'disk-test-failed', { error: failed.text });
+  const { diskTest } = state;
+  if (diskTest === undefined) return;
+  diskTest.isWriting = false;
+  diskTest.dueAt = now + (failed ? RETRY_MS : DISK_TEST_INTERVAL_MS);
+  if (failed === undefined) {
+    delete diskTest.hasFailed;
+    clearAlarm(context, 'disk-test-failed');
+  } else if (id === TEST_WRITE_ID) failTest(context, diskTest, failed.text);
+}
+
+function failTest(context: MembershipContext, diskTest: DiskTestState, error: string): void {
+  diskTest.hasFailed = true;
+  raiseAlarm(context, 'disk-test-failed', 'disk-test-failed', { error });
 }

@@ -47,8 +47,8 @@ function losesLease(env: NodeEnvironment, { lapses, now }: MembershipState): boo
 }
 
 /** Returns whether this node cannot write its durable record. A write that hangs counts as a failure. */
-function cannotStore({ cluster }: NodeEnvironment, { alarms, storing, now }: MembershipState): boolean {
-  if (alarms['state-not-stored'] !== undefined) return true;
+function cannotStore({ cluster }: NodeEnvironment, { hasLastWriteFailed, storing, now }: MembershipState): boolean {
+  if (hasLastWriteFailed) return true;
   return storing.length > 0 && now - storing[0]!.at >= cluster.timing.nodeTimeoutMs / 2;
 }
 
@@ -72,7 +72,7 @@ export function collectFailedTests({ env, state }: MembershipContextWithoutActio
   else if (state.missingRoutes) delete state.missingRoutes;
   if (state.diskTest === undefined) return;
   const failed: ReadinessTest[] = [];
-  if ('disk-test-failed' in state.alarms) failed.push('disk');
+  if (state.diskTest.hasFailed) failed.push('disk');
   if (!canArbiterVote(state)) failed.push('arbiter');
   if (health.hasLostDefaultRoute(4)) failed.push('ipv4-route');
   if (health.hasLostDefaultRoute(6)) failed.push('ipv6-route');

@@ -93,13 +93,13 @@ export function isRecordOnDisk(state: MembershipState): boolean {
  * elected, unless rule D2 applies.
  */
 export function mayActAsCoordinator({ env, state }: MembershipContextWithoutActions): boolean {
-  const { durable, record, storing, alarms, election } = state;
+  const { durable, record, storing, election } = state;
   if (durable === null || durable.term !== record.term) return false;
   if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
     return false;
   if (election.role === 'coordinator' && election.outlastsDisk) return true;
   // After a failed write, stay silent until one succeeds, because each retry may hang as well.
-  if (alarms['state-not-stored'] !== undefined) return false;
+  if (state.hasLastWriteFailed) return false;
   const limitMs = Math.max(env.cluster.timing.nodeTimeoutMs, slowDiskAllowanceMs(env, state));
   return storing.every(({ at }) => state.now - at < limitMs);
 }
@@ -117,6 +117,7 @@ export function handleDurableWriteResult(
   const done = state.storing.filter((storing) => storing.id <= id);
   if (done.length === 0) return;
   state.storing = state.storing.filter((storing) => storing.id > id);
+  state.hasLastWriteFailed = failed !== undefined;
   if (failed === undefined) {
     state.durable = done.at(-1)!.record;
     state.storedId = done.at(-1)!.id;

@@ -83,8 +83,8 @@ export function handleAppend(
  * append until the reply arrives, so no timer is needed.
  */
 function acknowledgeEarly({ env, state, now }: MembershipContext, node: string, echo: AnsweredMessageId): void {
-  const { durable, record, storing, alarms } = state;
-  const isLate = now - (storing[0]?.at ?? now) >= retransmitMs(env) || alarms['state-not-stored'] !== undefined;
+  const { durable, record, storing } = state;
+  const isLate = now - (storing[0]?.at ?? now) >= retransmitMs(env) || state.hasLastWriteFailed;
   if (!isLate || durable?.term !== record.term) return;
   enqueueWithoutWaitingForDisk(state, node, {
     kind: 'early-ack',

@@ -28,7 +28,7 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { forgetRivalCoordinator, noteRivalCoordinator } from '../elections/rival.js';
 import { isElectionDue, scheduleElectionRetry } from '../elections/election-timer.js';
 
 /**
@@ -48,22 +48,19 @@ export function electCoordinatorWithoutQuorum(
   if (state.election.role === 'coordinator') {
     // A header with this node's own term was sent before the peer passed the role on (rule H2).
     if (otherCoordinator !== null && otherCoordinator.term !== state.record.term) {
-      raiseAlarm(context, 'dual', 'dual', {});
+      const rivalSince = noteRivalCoordinator(context);
       // Both nodes are coordinators, so the one with the lower term steps down. The next message that the two exchange
       // would have the same effect.
       if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
       // node steps down instead, unless that peer cannot serve the clients (rule O12).
-      else if (
-        now - Math.max(state.alarms['dual']!.since, state.isolation?.peerCutOffAt ?? NEVER) >=
-        env.cluster.timing.nodeTimeoutMs
-      )
+      else if (now - Math.max(rivalSince, state.isolation?.peerCutOffAt ?? NEVER) >= env.cluster.timing.nodeTimeoutMs)
         becomeFollower(context);
     } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
-    else clearAlarm(context, 'dual');
+    else forgetRivalCoordinator(context);
     return;
   }
-  if (state.coordinator !== null || !isPeerOnline) clearAlarm(context, 'dual');
+  if (state.coordinator !== null || !isPeerOnline) forgetRivalCoordinator(context);
   if (!mayJudgeSilence || !isRecordOnDisk(state) || health.isLaterClone()) return;
   if (otherCoordinator !== null) {
     if (shouldReplaceDeafPeer(context)) takeOverAsCoordinator(context);

@@ -10,6 +10,7 @@ import type { PackageStatus } from '../../status.js';
 import { failureInCurrentPlacement, findIncompleteStop, isDisabledByFailure } from '../policies/failed-programs.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext, Reports } from '../state.js';
 import type { PlacementVerdict } from '../verdict.js';
+import { findPackageAlarm } from './package-alarm.js';
 import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';
 
 /** Returns the part of a snapshot that `observePackage` needs. Unlike a snapshot, its cost does not grow with the packages. */
@@ -45,7 +46,7 @@ export function observePackage(
     isStopped: orders.clusterHalted || orders.packages[name]?.halted === true,
     isInMaintenance: orders.kept !== undefined,
     isServedByOther: state !== 'running' && (env.jobs[name]?.servedByOther !== undefined || isHandedBack),
-    isOverdue: state !== 'running' && `package-down ${name}` in own.alarms,
+    isOverdue: state !== 'running' && findPackageAlarm(own, 'package-down', name) !== undefined,
     mayServe: state === 'running' ? null : whySilentNodeMayServe(context, reports, name),
     isolation: null,
     fault: null,

@@ -1,5 +1,6 @@
 /** Derives each package's state for the status output and the alarms. */
 import type { PlacementAlarm, PlacementFacts } from '../../reporting/alarm.js';
+import { packageAlarmKey } from './package-alarm.js';
 import { clearAlarmsWhere, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import { needsManualFencing } from '../../membership/fencing/exclusive.js';
 import { bansOf } from '../candidates/bans.js';
@@ -75,7 +76,7 @@ export function updatePackageAlarms(
     ...snapshot.packages.flatMap((pkg) => placementAlarms(context, snapshot, pkg, decided.verdicts[pkg.name])),
     ...prerequisiteAlarms(context, snapshot),
   ]) {
-    const key = `${what} ${facts.package}`;
+    const key = packageAlarmKey(what, facts.package);
     keys.add(key);
     raiseAlarm(context, key, what, facts);
   }

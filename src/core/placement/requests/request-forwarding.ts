@@ -11,7 +11,6 @@ import {
 import { PART_KIND } from '../../wire/part.js';
 import * as health from '../../health/monitor.js';
 import { FAR_FUTURE, NEVER } from '../../health/state.js';
-import { findPeerKeyOrConfigMismatchAlarm } from '../../health/sessions/foreign-heartbeats.js';
 import type { Ms } from '../../input.js';
 import * as membership from '../../membership/member.js';
 import { isClusterRequest } from '../../io/request-fields.js';
@@ -98,10 +97,10 @@ function describeIgnoredLiveNode({ env, health: healthState, now }: PlacementSta
     ({ name }) => name === env.self.name || health.peerInfo(healthState, name).health === 'alive',
   );
   if (2 * here.length > nodes.length) return null;
-  const alarm = findPeerKeyOrConfigMismatchAlarm(Object.values(healthState.alarms));
-  if (alarm !== undefined) return alarm.text;
-  // Also look for a node whose poll frames arrive although its heartbeats do not, because the alarm about a key or
-  // configuration mismatch is raised only once the cause is certain.
+  const [ignored] = healthState.ignoredPeers;
+  if (ignored !== undefined) return env.wording.alarm(ignored.cause, { node: ignored.node }, env).text;
+  // Also look for a node whose poll frames arrive although its heartbeats do not, because a peer counts as ignored
+  // only once the cause is certain.
   const unheard = nodes.find(
     ({ name }) => name !== env.self.name && health.isAliveWithoutHeartbeats(env, healthState, name, now),
   );

@@ -86,6 +86,7 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   const lastWordDue = peer === null ? Math.max(now + FINAL_ANNOUNCEMENT_DELAY_MS, earliest) : null;
   const toldAt = isDue ? now : known.toldAt;
   const conflict: AddressConflict = { mac, lastAt: now, toldAt, lastWordDue, lastWordAt };
+  if (peer === null || known?.involvesForeignHost) conflict.involvesForeignHost = true;
   state.floating.rivals[id] = conflict;
   const dueAt = deadlineOf(conflict);
   state.floating.conflictsDueAt = Math.min(state.floating.conflictsDueAt ?? Infinity, dueAt);

@@ -105,6 +105,8 @@ export interface AddressProbesForPeersState {
 
 export interface AddressConflict {
   mac: string;
+  /** Set once a host that is not a cluster node has claimed the address. */
+  involvesForeignHost?: true;
   lastAt: Ms;
   /** The last time at which the address was announced because of this conflict. */
   toldAt: Ms;

@@ -105,8 +105,12 @@ export function handleGateWritten(context: TakeoverContext, id: number, outcome:
     outcome.why === 'failed' ? outcome.text : 'the update took longer than the timing.renewLateMax setting allows';
   const evidence = { text, tookMs: Math.round(tookMs * 1000) / 1000, times: gate.refusals, addresses: held.length };
   logEvent(context, { event: 'gate', cause: outcome.why, evidence });
-  if (gate.refusals >= REFUSALS_UNTIL_ALARM)
-    raiseTakeoverAlarm(context, 'gate refused', 'gate-refused', { error: text });
+  if (isGateRefused(gate)) raiseTakeoverAlarm(context, 'gate refused', 'gate-refused', { error: text });
+}
+
+/** Returns whether the kernel keeps refusing the gate's rules. */
+export function isGateRefused({ refusals }: GateState): boolean {
+  return refusals >= REFUSALS_UNTIL_ALARM;
 }
 
 /** Raises an alarm if the gate closed during a write that had ample time. */

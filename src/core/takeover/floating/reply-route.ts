@@ -10,6 +10,7 @@ import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import type { Ms, Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
+import type { TakeoverState } from '../state.js';
 import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from './floating-address.js';
 import { activeNicForNet } from '../host/own-nets.js';
 import type { UnanswerableCause } from '../../reporting/alarm.js';
@@ -90,6 +91,11 @@ export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
   for (const address in before) if (!(address in since)) clearTakeoverAlarm(context, `unanswerable ${address}`);
   if (Object.keys(since).length > 0) state.floating.unanswerable = since;
   else delete state.floating.unanswerable;
+}
+
+/** Returns whether the virtual IP has been unable to answer clients for longer than a repair takes. */
+export function isUnanswerable({ floating }: TakeoverState, id: string, now: Ms): boolean {
+  return now >= (floating.unanswerable?.[id] ?? Infinity) + ALARM_AFTER;
 }
 
 /** Returns the time at which the next alarm is due, or Infinity if none is. */

@@ -103,6 +103,7 @@ function confirm(context: ProviderContext, target: ProviderTarget, claim: ClaimS
     claim.watchUntil = now + WATCH_MS;
   }
   Object.assign(claim, { accepted: null, failures: 0, error: null });
+  delete claim.isFailing;
   clearAlarm(context, failingAlarmKey(target.key));
   const intervalMs = Math.min(target.entry.verifyEveryMs, now < claim.watchUntil ? WATCH_INTERVAL_MS : Infinity);
   schedule(claim, 'holder', now + intervalMs);
@@ -158,9 +159,10 @@ function recordFailure(
   claim.failures++;
   claim.error = text;
   // Once the alarm is raised, it shows the latest error, so that a long API outage does not flood the event log.
-  if (!(key in context.state.alarms))
+  if (!claim.isFailing)
     logProviderEvent(context, target, cause, { text, retryInMs: Math.round(claim.dueAt - context.now) });
   if (cause === 'failed' && claim.failures < FAILURES_UNTIL_ALARM) return;
+  claim.isFailing = true;
   raiseAlarm(context, key, 'provider-failing', { package: target.package, target: target.label, error: text });
 }
 

@@ -122,12 +122,12 @@ function updateAlarms(context: ProviderContext): Ms {
 
 /** Sums up each package's addresses in its local state, which the heartbeats carry to the other nodes. */
 function publishPackageStates(context: ProviderContext): void {
-  const { env, state, provider } = context;
+  const { env, provider } = context;
   const found = new Map<string, 'waiting' | 'unverified' | undefined>();
   for (const target of providerTargets(env.cluster)) {
     let worst = found.get(target.package);
     if (target.key in provider.claims && !isConfirmed(context, target)) worst = 'waiting';
-    else if (failingAlarmKey(target.key) in state.alarms) worst ??= 'unverified';
+    else if (provider.claims[target.key]?.isFailing) worst ??= 'unverified';
     found.set(target.package, worst);
   }
   for (const [name, worst] of found) {

@@ -27,7 +27,7 @@ const targetsByAccount = memoizeByObject((cluster: Cluster): ReadonlyMap<string,
 
 /** `leaseEnd` is null if no command may start. Needs no timer of its own, because it runs with every heartbeat. */
 export function advanceStandbyTests(context: ProviderContext, leaseEnd: Ms | null, input: Input): void {
-  const { env, state, provider, now } = context;
+  const { env, provider, now } = context;
   const tests = (provider.tests ??= {});
   const accounts = targetsByAccount(env.cluster);
   for (const [account, test] of Object.entries(tests)) if (!accounts.has(account)) endTest(context, account, test);
@@ -45,7 +45,7 @@ export function advanceStandbyTests(context: ProviderContext, leaseEnd: Ms | nul
       else tests[account] = { dueAt: now + FIRST_TEST_AFTER_MS, run: null, turn: 0, failures: 0 };
     }
   }
-  const isFailing = Object.keys(tests).some((account) => alarmKey(account) in state.alarms);
+  const isFailing = Object.values(tests).some((test) => test.isFailing);
   for (const target of providerTargets(env.cluster)) {
     const job = env.jobs[target.package];
     if (job && isFailing) job.failsProviderTest = true;
@@ -77,6 +77,7 @@ function handleResult(
   const answer = parseProviderAnswer(context.env.wording, 'holder', outcome, output);
   if (answer.is !== 'failed' && answer.is !== 'rate-limited') {
     test.failures = 0;
+    delete test.isFailing;
     test.dueAt = now + target.entry.verifyEveryMs;
     return clearAlarm(context, alarmKey(account));
   }
@@ -85,6 +86,7 @@ function handleResult(
     const api = apiPacing(context, target);
     api.pausedUntil = Math.max(api.pausedUntil, now + Math.min(answer.retryAfterMs, RETRY_AFTER_MAX_MS));
   } else if (test.failures < FAILURES_UNTIL_ALARM) return;
+  test.isFailing = true;
   raiseAlarm(context, alarmKey(account), 'provider-failing', { error: answer.text });
 }
 

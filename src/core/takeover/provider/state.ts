@@ -32,6 +32,8 @@ export interface StandbyTest {
   turn: number;
   /** The number of failures in a row. */
   failures: number;
+  /** Set from repeated failures or a rate limit until a test passes. */
+  isFailing?: true;
 }
 
 export interface ClaimState {
@@ -48,6 +50,8 @@ export interface ClaimState {
   /** The number of failures since the last confirmation, and a description of the latest. */
   failures: number;
   error: string | null;
+  /** Set from repeated failures or a rate limit until the next confirmation. */
+  isFailing?: true;
   /** How often the address was taken away in quick succession. */
   losses: number;
   /** The address is verified more often until this time, because a late claim from another node may take effect. */

@@ -1,0 +1,24 @@
+/** Versions up to 0.8.0 kept some facts only as alarms. This file copies them into the fields that now hold them. */
+import { isIgnoredPeerCause } from '../../core/health/sessions/ignored-peers.js';
+import type { NodeState } from '../../core/node.js';
+
+export function copyFactsFromAlarms({ health, membership, takeover }: NodeState): void {
+  if (health.ignoredPeers.length === 0)
+    for (const { what, about } of Object.values(health.alarms))
+      if (isIgnoredPeerCause(what)) health.ignoredPeers.push({ node: about.node!, cause: what });
+  for (const [key, route] of Object.entries(health.waysOut)) {
+    [route.family, route.table] = key.split(' ').map(Number) as [4 | 6, number];
+    if (`no-way-out ${key}` in health.alarms) route.hasFailed = true;
+  }
+
+  if ('state-not-stored' in membership.alarms) membership.hasLastWriteFailed = true;
+  if ('disk-test-failed' in membership.alarms && membership.diskTest) membership.diskTest.hasFailed = true;
+  if ('dual' in membership.alarms) membership.rivalSince = membership.alarms['dual'].since;
+
+  for (const [id, conflict] of Object.entries(takeover.floating.rivals))
+    if (`conflict ${id}` in takeover.alarms) conflict.involvesForeignHost = true;
+  for (const [key, claim] of Object.entries(takeover.provider?.claims ?? {}))
+    if (`provider-failing ${key}` in takeover.alarms) claim.isFailing = true;
+  for (const [account, test] of Object.entries(takeover.provider?.tests ?? {}))
+    if (`provider-test ${account}` in takeover.alarms) test.isFailing = true;
+}
