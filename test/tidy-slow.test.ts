@@ -144,6 +144,7 @@ describe('layers', () => {
         'configured/address-label.ts',
         'configured/arbiter-location.ts',
         'configured/arp-inspection.ts',
+        'configured/check-kinds.ts',
         'configured/routed.ts',
         'configured/target-loss.ts',
         'membership/leases/lease-duration.ts',

@@ -14,6 +14,7 @@ import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
 import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
 import { secretsInCommand } from '../../src/core/configured/secret.js';
+import { traitsOfCheck } from '../../src/core/configured/check-kinds.js';
 
 /**
  * If a check's timeout fires this much too late, this process was stalled, so the timeout says nothing about the
@@ -62,7 +63,7 @@ export async function runCheck(
   ending = new AbortController(),
   launcher: CommandLauncherClient | null = getCommandLauncher(),
 ): Promise<HealthCheckResultInput> {
-  const needsLauncher = launcher !== null && (check.kind === 'command' || check.kind === 'file');
+  const needsLauncher = launcher !== null && traitsOfCheck(check).needsLauncher;
   // Time spent waiting for the launcher (the process that runs check commands) does not count toward the check's
   // timeout.
   const slot = needsLauncher ? await launcher.reserve() : DIRECT_SPAWN_RESERVATION;

@@ -12,6 +12,7 @@ import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check
 import { encodeListenerRequest, ListenerLookup } from '../linux/netlink/listener-lookup.js';
 import { SERVICE_WATCH_MS, type RunHealthCheckAction, type ServicesVanishedInput } from './agent-port.js';
 import { isLastMatchPresent } from './process-check.js';
+import { processNameOfCheck } from '../../src/core/configured/check-kinds.js';
 
 /** A watch that no pass has renewed for this many polls ends, because its check may have left the configuration. */
 const POLLS_PER_RENEWAL = 40;
@@ -101,7 +102,8 @@ export class ServiceWatch {
   }
 
   #presenceTest(check: CheckTarget): () => boolean {
-    if (check.kind === 'process') return () => isLastMatchPresent(check.name);
+    const processName = processNameOfCheck(check);
+    if (processName !== null) return () => isLastMatchPresent(processName);
     // A DNS server also listens on TCP, and loses both sockets when it ends.
     const endpoint = endpointOfCheck(check);
     if (endpoint === null) return () => false;

@@ -11,13 +11,14 @@ import { localCheckPort } from '../scenario/lab-checks.js';
 import { parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
+import { destinationOfCheck } from '../../src/core/configured/check-kinds.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));
 
 /** Returns the port on which the lab can answer the health check. */
 function servedPort({ target }: HealthCheck): string | undefined {
-  return target.kind === 'dns' ? undefined : localCheckPort(target)?.toString();
+  return destinationOfCheck(target)?.protocol === 'udp' ? undefined : localCheckPort(target)?.toString();
 }
 
 /** Returns the package's declared TCP ports, or else the port of its first local health check that has no weight. */

@@ -2,6 +2,7 @@
 import type { CheckTarget } from '../../src/config/cluster.js';
 import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check as checkSchema } from '../../src/config/schema/check-schema.js';
+import { processNameOfCheck } from '../../src/core/configured/check-kinds.js';
 
 /** The ports of the stand-ins lie above the kernel's ephemeral ports, where services rarely listen. */
 const FIRST_STAND_IN_PORT = 61_100;
@@ -29,5 +30,5 @@ export function standInForCheck(
   const tcp = ports.get(id) ?? FIRST_STAND_IN_PORT + ports.size;
   ports.set(id, tcp);
   // With its default timing, a check of a local port notices a crash at once. Of the others, only `process` does.
-  return target.kind === 'process' ? { tcp } : { tcp, every: `${everyMs}ms`, fall, rise };
+  return processNameOfCheck(target) !== null ? { tcp } : { tcp, every: `${everyMs}ms`, fall, rise };
 }

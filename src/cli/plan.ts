@@ -25,6 +25,7 @@ import { describeLosses } from './plan-losses.js';
 import { checkPackageCount } from '../config/rules/size-limits.js';
 import { shellWord } from '../config/shell-quote.js';
 import { resolvePathOption } from '../host/default-paths.js';
+import { commandOfCheck } from '../core/configured/check-kinds.js';
 
 export interface ConfigChangePlan {
   file: string;
@@ -97,7 +98,7 @@ export async function planConfigChange(
   if (tooMany && next.cluster.packages.length > now.cluster.packages.length)
     throw new CommandFailure(`${name}: ${tooMany.text}`, EXIT.usage);
   const hasCommands = next.cluster.packages.some(({ checks }) =>
-    checks?.some(({ target }) => target.kind === 'command'),
+    checks?.some(({ target }) => commandOfCheck(target) !== null),
   );
   const answer = await control.file(runDir, {
     does: 'plan',

@@ -5,6 +5,8 @@
 import type { Cluster, CommandLine, Package } from './cluster.js';
 import { configuredChecks } from './configured-checks.js';
 import { configuredArbiter } from './model/arbiter.js';
+import { commandOfCheck, traitsOfCheck } from '../core/configured/check-kinds.js';
+import { commandOfReceiver, type NotifyDestination } from './model/notification.js';
 
 export interface PrivilegedSetting {
   /** Names the setting in messages. It contains no secret. */
@@ -50,15 +52,20 @@ export function privilegedSettings(cluster: Cluster, node: string): PrivilegedSe
       value: [run, nodes, action],
       commands: 'command' in run ? [run.command] : [],
     })),
-    ...cluster.notify.map((to) => ({
-      label: `a notification receiver (${to.kind})`,
-      value: omitKeys(to, (key) => NOTIFY_FILTER_KEYS.includes(key)),
-      ...(to.kind === 'exec' && { commands: [to.command], user: to.user }),
-    })),
+    ...cluster.notify.map(receiverSetting),
     ...Object.entries(byKey).flatMap(([key, value]) =>
       value === undefined ? [] : { label: `the setting ${key}`, value },
     ),
   ];
+}
+
+function receiverSetting(to: NotifyDestination): PrivilegedSetting {
+  const run = commandOfReceiver(to);
+  return {
+    label: `a notification receiver (${to.kind})`,
+    value: omitKeys(to, (key) => NOTIFY_FILTER_KEYS.includes(key)),
+    ...(run !== null && { commands: [run.command], user: run.user }),
+  };
 }
 
 function packageSettings(pkg: Package, node: string): PrivilegedSetting[] {
@@ -73,8 +80,9 @@ function packageSettings(pkg: Package, node: string): PrivilegedSetting[] {
   for (const resource of pkg.resources)
     if (resource.kind !== 'address') add('a program', resource, Object.values(resource.commands), resource.user);
   for (const { target, nodes } of configuredChecks(pkg)) {
-    if (target.kind === 'command') add('a health check', target, [target.command], target.user, nodes);
-    else if (target.kind === 'http' || target.kind === 'file') add('a health check', target, [], undefined, nodes);
+    const run = commandOfCheck(target);
+    if (run !== null) add('a health check', target, [run.command], run.user, nodes);
+    else if (traitsOfCheck(target).isPrivileged) add('a health check', target, [], undefined, nodes);
   }
   if (pkg.onDrain) add('the onDrain command', { command: pkg.onDrain }, [pkg.onDrain]);
   for (const { nodes, ...hook } of pkg.hooks ?? [])

@@ -4,6 +4,7 @@
  * schema and fails for each key that is missing here.
  */
 import type { NotifyDestination } from './model/notification.js';
+import type { CheckKey } from '../core/configured/check-kinds.js';
 
 export type Secrecy =
   /** No part of the value is secret. */
@@ -103,7 +104,7 @@ export const CHECK_FIELDS = {
   ...publicFields('tcp', 'process', 'file', 'noFile', 'every', 'timeout', 'fall', 'rise', 'required', 'leader', 'user'),
   weight: 'public',
   preference: 'public',
-} satisfies SecrecyRulesByField;
+} satisfies SecrecyRulesByField & Record<CheckKey, Secrecy>;
 
 export const COPY_FIELDS: SecrecyRulesByField = {
   when: 'program',

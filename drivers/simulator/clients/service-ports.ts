@@ -4,6 +4,7 @@ import { endpointOfCheck, loopbackAddresses } from '../../../src/config/model/ch
 import { memoizeByObject } from '../../../src/core/base/computed-once.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
+import { destinationOfCheck } from '../../../src/core/configured/check-kinds.js';
 
 export type ClientPort = Omit<ServicePort, 'address'>;
 
@@ -24,8 +25,8 @@ const checkedPortsOf = memoizeByObject(({ checks = [] }: Package): (number | und
   checks.map(({ target }) => endpointOfCheck(target)?.port),
 );
 
-export function protocolOf({ kind }: CheckTarget): ServicePort['protocol'] {
-  return kind === 'dns' ? 'udp' : 'tcp';
+export function protocolOf(target: CheckTarget): ServicePort['protocol'] {
+  return destinationOfCheck(target)?.protocol ?? 'tcp';
 }
 
 /** Returns the number (from 1) of the first health check that tests the port's service, or 0 if none does. */

@@ -9,11 +9,11 @@ import { findProgram, splitCommandLine } from '../../config/values/command-line.
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
+import { CHECK_KEYS } from '../../core/configured/check-kinds.js';
 
 export type CheckSetting = Record<string, string | string[]>;
 
 export const CHECK_FORMS = 'dns:NAME, tcp:PORT, http://127.0.0.1/PATH, process:NAME or command:LINE';
-const VERBATIM_KINDS = ['dns', 'process', 'file', 'noFile', 'interface'];
 
 /** Throws `CommandFailure` for an unknown kind of check. The schema validates the value later. */
 export function parseCheckFlag(text: string): CheckSetting {
@@ -26,7 +26,7 @@ export function parseCheckFlag(text: string): CheckSetting {
   if (kind === 'tcp') return { tcp: value.replace(/^:(?=\d)|\/$/g, '') };
   if (kind === 'dns' && (slashes || /^[\d.]*\d$|[:/]/.test(value)))
     refuse('A dns check asks the local server for a name, as in: --check dns:example.lan');
-  return VERBATIM_KINDS.includes(kind) ? { [kind]: value } : refuse(suggestForm(text));
+  return CHECK_KEYS.some((key) => key === kind) ? { [kind]: value } : refuse(suggestForm(text));
 }
 
 /** A single word usually names a server, which a command check would start every two seconds. */

@@ -1,5 +1,6 @@
 /** Determines where a health check connects to. */
 import type { CheckTarget } from '../cluster.js';
+import { destinationOfCheck } from '../../core/configured/check-kinds.js';
 
 export interface CheckEndpoint {
   /** A host name, or an IP address without brackets. */
@@ -13,8 +14,8 @@ export function endpointOfUrl({ hostname, port, protocol }: URL): CheckEndpoint 
 
 /** Returns null for a check that uses no port. The port of a `dns` check is a UDP port. */
 export function endpointOfCheck(target: CheckTarget): CheckEndpoint | null {
-  if (target.kind === 'http') return endpointOfUrl(new URL(target.url));
-  return target.kind === 'tcp' || target.kind === 'dns' ? target : null;
+  const destination = destinationOfCheck(target);
+  return destination !== null && 'url' in destination ? endpointOfUrl(new URL(destination.url)) : destination;
 }
 
 /** Returns the loopback addresses that `host` stands for, or null if it may be another machine. */

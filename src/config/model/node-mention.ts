@@ -2,6 +2,7 @@
 import type { CheckTarget, ClusterNode } from '../cluster.js';
 import { parseAddress } from '../values/address.js';
 import { endpointOfCheck } from './check-endpoint.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
 
 export const ADDRESS_IN_TEXT = /(?<![\d.])\d+(?:\.\d+){3}(?!\.?\w)|(?<![\w:])[\da-f]*:[\da-f]*:[\da-f:]*(?![\w.])/gi;
 const LOOPBACK_IN_TEXT = /\blocalhost\b|\b127\.0\.0\.1\b|(?<![\w:])::1\b/;
@@ -20,7 +21,7 @@ export function mentionOf({ name, nets }: ClusterNode, text: string): string | u
 
 /** Returns the address or name by which the check connects to the node. */
 export function mentionInCheck(node: ClusterNode, target: CheckTarget): string | undefined {
-  const text = target.kind === 'command' ? target.command.join(' ') : `//${endpointOfCheck(target)?.host ?? ''}`;
+  const text = commandOfCheck(target)?.command.join(' ') ?? `//${endpointOfCheck(target)?.host ?? ''}`;
   // A command that asks the local service may well expect a node's address in the answer.
   return LOOPBACK_IN_TEXT.test(text) ? undefined : mentionOf(node, text);
 }

@@ -78,6 +78,19 @@ export type NotifyDestination =
   | SnmpDestination
   | ExecDestination;
 
+/** Returns the command that the receiver runs. Its path and permissions are verified, and its arguments are masked. */
+export function commandOfReceiver(to: NotifyDestination): Pick<ExecDestination, 'command' | 'user'> | null {
+  switch (to.kind) {
+    case 'exec':
+      return to;
+    case 'webhook':
+    case 'mail':
+    case 'syslog':
+    case 'snmp':
+      return null;
+  }
+}
+
 export interface NotifyFilter {
   /** The lowest severity that is sent. It defaults to `info`. */
   severity?: Severity;

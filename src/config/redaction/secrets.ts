@@ -4,10 +4,10 @@
  */
 import { statSync } from 'node:fs';
 import { unescape } from 'node:querystring';
-import type { HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
+import type { Arbiter, HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
 import { configuredChecks } from '../configured-checks.js';
 import { configuredArbiter } from '../model/arbiter.js';
-import type { NotifyDestination } from '../model/notification.js';
+import { commandOfReceiver, type NotifyDestination } from '../model/notification.js';
 import {
   USER_CHOSEN_KEY_WILDCARD,
   CHECK_FIELDS,
@@ -33,6 +33,7 @@ import {
   redactUrlQuery,
 } from '../../core/configured/secret.js';
 import { shellWord } from '../shell-quote.js';
+import { commandOfCheck, destinationOfCheck } from '../../core/configured/check-kinds.js';
 
 /**
  * Returns the configuration with its secrets redacted. The state machine makes the same decisions with it, because no
@@ -191,7 +192,7 @@ export function findUrlTokens(text: string): string[] {
 
 /** Returns the secrets that must be masked if a receiver echoes them in an error, with the longest first. */
 export function receiverSecrets(to: NotifyDestination): string[] {
-  const args = to.kind === 'exec' ? secretArguments(to.command) : [];
+  const args = secretArguments(commandOfReceiver(to)?.command ?? []);
   return [...receiverPasswords(to), ...args].sort((a, b) => b.length - a.length);
 }
 
@@ -237,8 +238,9 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
     for (const { name, ocf, commands } of programsInStartOrder(pkg))
       add(name, ocf ? secretValues(ocf.parameters) : Object.values(commands).flatMap(inCommand));
     for (const { target } of configuredChecks(pkg)) {
-      if (target.kind === 'http') add(`a health check of ${pkg.name}`, secretsInUrls(target.url));
-      if (target.kind === 'command') add(`a health check of ${pkg.name}`, inCommand(target.command));
+      const destination = destinationOfCheck(target);
+      if (destination && 'url' in destination) add(`a health check of ${pkg.name}`, secretsInUrls(destination.url));
+      add(`a health check of ${pkg.name}`, inCommand(commandOfCheck(target)?.command));
     }
     add(`the onDrain command of ${pkg.name}`, inCommand(pkg.onDrain));
     for (const { command } of pkg.hooks ?? []) add(`a hook of ${pkg.name}`, inCommand(command));
@@ -248,8 +250,18 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));
   const arbiter = configuredArbiter(cluster);
-  if (arbiter?.kind === 'etcd') add('etcd', arbiter.endpoints.flatMap(secretsInUrls));
+  if (arbiter !== undefined) add(arbiter.kind, arbiterPasswords(arbiter));
   return found;
+}
+
+function arbiterPasswords(arbiter: Arbiter): string[] {
+  switch (arbiter.kind) {
+    case 'etcd':
+      return arbiter.endpoints.flatMap(secretsInUrls);
+    case 'disk':
+    case 'baton':
+      return [];
+  }
 }
 
 /** Warns if the configuration file contains a password and is readable by all users, or by a group other than root's. */

@@ -5,6 +5,7 @@ import { mentionInCheck } from '../model/node-mention.js';
 import type { ConfigFinding } from '../problem.js';
 import { formatCommandList, splitCommandLine } from '../values/command-line.js';
 import { redactSecrets, secretsInCommand } from '../../core/configured/secret.js';
+import { traitsOfCheck } from '../../core/configured/check-kinds.js';
 
 /** The default ports of the databases whose read-only replicas accept connections. */
 const DATABASE_PORTS: Record<number, string | undefined> = { 5432: 'PostgreSQL', 6379: 'Redis' };
@@ -77,5 +78,5 @@ function mayFailOverToReplica({ packages }: Cluster, pkg: Package): boolean {
 }
 
 function maySelectPrimary({ target, leader, required }: HealthCheck): boolean {
-  return leader ?? (required === true && (target.kind === 'command' || target.kind === 'http'));
+  return leader ?? (required === true && traitsOfCheck(target).shows === 'state');
 }

@@ -7,6 +7,7 @@ import { joinWithOr } from '../problem.js';
 import { findProgram, shellCommand } from '../values/command-line.js';
 import * as field from './value-schemas.js';
 import { interval, mapping, parsedString, integerInRange } from './value-schemas.js';
+import { CHECK_KEYS, processNameOfCheck, traitsOfCheck } from '../../core/configured/check-kinds.js';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -64,12 +65,6 @@ const checkCommand = field.unionSchemaByValueType('a command line, an absolute p
     .transform(withAbsolutePath),
 });
 
-const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile', 'interface', 'dns'] as const;
-
-const DEFAULTS = { every: 2000, fall: 3, rise: 2 };
-/** Reading the state of a link costs almost nothing and has no random failures, so one result is enough. */
-const INTERFACE_DEFAULTS = { every: 250, fall: 1, rise: 1 };
-
 export const check = mapping(
   {
     tcp: port.optional(),
@@ -93,11 +88,11 @@ export const check = mapping(
     preference: field.booleanValue.optional(),
     user: field.userName.optional(),
   },
-  `a health check: a mapping with one of the keys ${joinWithOr(kinds)}`,
+  `a health check: a mapping with one of the keys ${joinWithOr(CHECK_KEYS)}`,
 )
   .refine(
-    (it) => kinds.filter((kind) => it[kind] !== undefined).length === 1,
-    field.multiKeyValidationOptions(`a health check needs exactly one of these keys: ${kinds.join(', ')}`),
+    (it) => CHECK_KEYS.filter((key) => it[key] !== undefined).length === 1,
+    field.multiKeyValidationOptions(`a health check needs exactly one of these keys: ${CHECK_KEYS.join(', ')}`),
   )
   .refine(
     (it) => !(it.leader === true && it.required === false),
@@ -139,7 +134,7 @@ export const check = mapping(
 export type HealthCheckInput = z.output<typeof check>;
 
 function targetOf(check: HealthCheckInput): CheckTarget {
-  const kind = kinds.find((key) => check[key] !== undefined)!;
+  const kind = CHECK_KEYS.find((key) => check[key] !== undefined)!;
   switch (kind) {
     case 'tcp':
       return { kind, ...check.tcp! };
@@ -160,11 +155,12 @@ function targetOf(check: HealthCheckInput): CheckTarget {
 }
 
 export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck {
-  const defaults = check.interface === undefined ? DEFAULTS : INTERFACE_DEFAULTS;
+  const target = targetOf(check);
+  const { defaults } = traitsOfCheck(target);
   const { every = defaults.every, fall = defaults.fall, rise = defaults.rise } = check;
   const { timeout, nodes, leader, required = leader } = check;
   return {
-    target: targetOf(check),
+    target,
     everyMs: every,
     timeoutMs: timeout,
     fall,
@@ -203,7 +199,7 @@ export function withImpliedPreference(
 /** Returns whether the check tests a process or listener of the node that runs it. */
 function isLocal({ target, nodes: only }: HealthCheck, nodes: Cluster['nodes']): boolean {
   const host = endpointOfCheck(target)?.host;
-  if (host === undefined) return target.kind === 'process';
+  if (host === undefined) return processNameOfCheck(target) !== null;
   if (loopbackAddresses(host) !== null) return true;
   const owner = nodes.find(({ nets }) => nets.some(({ addresses }) => addresses.some((it) => it.address === host)));
   return only?.every((name) => name === owner?.name) ?? false;

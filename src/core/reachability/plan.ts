@@ -7,6 +7,7 @@ import type { ServicePort } from '../io/probe-io.js';
 import { pingTargetsOf } from '../configured/routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';
 import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
+import { destinationOfCheck } from '../configured/check-kinds.js';
 
 /** A ping from one virtual IP to one target. */
 export interface PingProbe {
@@ -152,18 +153,16 @@ function configuredCheck(check: OutsideCheck, ips: readonly VirtualIp[]): CheckP
 
 /** Returns the host and port to which a check connects, or null if it opens no connection. */
 function endpointOf(target: CheckTarget): ServicePort | null {
-  if (target.kind === 'http') {
-    const [, scheme, hostname = '', port] = /^(https?):\/\/(\[.*?\]|[^:/?#]*)(?::(\d+))?/.exec(target.url) ?? [];
-    const host = hostname.replace(/^\[|\]$/g, '');
-    return endpointOf({ kind: 'tcp', host, port: Number(port) || (scheme === 'https' ? 443 : 80) });
-  }
-  if (target.kind !== 'tcp' && target.kind !== 'dns') return null;
-  const ip = parseIp(target.host);
-  return {
-    address: ip ? formatIp(ip) : target.host,
-    protocol: target.kind === 'dns' ? 'udp' : 'tcp',
-    port: target.port,
-  };
+  const destination = destinationOfCheck(target);
+  if (destination === null) return null;
+  const { host, port } = 'url' in destination ? hostAndPortOfUrl(destination.url) : destination;
+  const ip = parseIp(host);
+  return { address: ip ? formatIp(ip) : host, protocol: destination.protocol, port };
+}
+
+function hostAndPortOfUrl(url: string): { host: string; port: number } {
+  const [, scheme, hostname = '', port] = /^(https?):\/\/(\[.*?\]|[^:/?#]*)(?::(\d+))?/.exec(url) ?? [];
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || (scheme === 'https' ? 443 : 80) };
 }
 
 /**

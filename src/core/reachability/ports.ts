@@ -17,6 +17,7 @@ import { portKey, type PortState, type PortView } from './port-state.js';
 import { summarize } from './port-summary.js';
 import { judgePort, LISTENER_WAIT_MS } from './port-verdict.js';
 import { COMPARISON_MS, FAILURE_KEPT_MS, type ReachabilityContext } from './state.js';
+import { traitsOfCheck } from '../configured/check-kinds.js';
 
 /** The interval of the judgments while time alone can change them. */
 const INTERVAL_MS: Ms = 900;
@@ -139,7 +140,7 @@ function controlCheck(
   const checks = (pkg.checks ?? []).filter(({ nodes }) => nodes?.includes(node) ?? true);
   return (
     checks.find(({ target }) => localPortOf(target, addresses)?.port === port.port) ??
-    checks.find(({ target, weight }) => weight === undefined && target.kind !== 'interface')
+    checks.find(({ target, weight }) => weight === undefined && traitsOfCheck(target).mayExplainSilentPorts)
   );
 }
 

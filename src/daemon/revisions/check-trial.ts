@@ -6,6 +6,7 @@ import type { NodeConfigValidation } from '../../core/configured/revision.js';
 import { checkRunsOn } from '../../core/health/checks/check.js';
 import type { CheckFailure, Ms } from '../../core/input.js';
 import { describeCheck, describeCheckFailure } from '../../render/wording/checks.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
 
 /** The trial must end long before the validation times out, and its result must fit in one heartbeat. */
 const WITHIN_MS: Ms = 3000;
@@ -25,7 +26,7 @@ export async function tryNewChecks(
   triesCommands: boolean,
 ): Promise<Pick<NodeConfigValidation, 'warnings' | 'failedChecks'>> {
   const trials = listTrials(running, next, node)
-    .filter(({ check }) => triesCommands || check.target.kind !== 'command')
+    .filter(({ check }) => triesCommands || commandOfCheck(check.target) === null)
     .slice(0, TRIALS_MAX);
   const results = await Promise.all(
     trials.map(({ name, check, replaced }) => Promise.all([runOnce(name, check), replaced && runOnce(name, replaced)])),

@@ -9,6 +9,8 @@ import { hooksOnNode } from '../../config/model/hook.js';
 import type { Ms } from '../../core/input.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
+import { commandOfReceiver } from '../../config/model/notification.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 
@@ -59,9 +61,11 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
 function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
   const commands: Command[] = [];
   for (const pkg of packages.filter(({ nodes }) => nodes.includes(self.name))) {
-    for (const { target, nodes = pkg.nodes } of configuredChecks(pkg))
-      if (target.kind === 'command' && nodes.includes(self.name))
-        commands.push({ owner: `a health check of package ${pkg.name}`, path: target.command[0]!, user: target.user });
+    for (const { target, nodes = pkg.nodes } of configuredChecks(pkg)) {
+      const run = commandOfCheck(target);
+      if (run !== null && nodes.includes(self.name))
+        commands.push({ owner: `a health check of package ${pkg.name}`, path: run.command[0]!, user: run.user });
+    }
     if (pkg.onDrain)
       commands.push({ owner: `the onDrain command of package ${pkg.name}`, path: pkg.onDrain[0]!, user: undefined });
     for (const {
@@ -78,7 +82,9 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
       for (const path of new Set(Object.values(lines).map(([program]) => program!)))
         if (!isOnOwnStorage(path)) commands.push({ owner: `a command of package ${pkg.name}`, path, user });
   }
-  for (const to of notify)
-    if (to.kind === 'exec') commands.push({ owner: 'a notification command', path: to.command[0]!, user: to.user });
+  for (const to of notify) {
+    const run = commandOfReceiver(to);
+    if (run !== null) commands.push({ owner: 'a notification command', path: run.command[0]!, user: run.user });
+  }
   return commands;
 }

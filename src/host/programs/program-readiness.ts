@@ -16,6 +16,7 @@ import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkPackageRoutes } from './route-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
 import { shellWord } from '../../config/shell-quote.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
 
 export type { ProgramFinding };
 export { whyProgramIsUnsafeToRun };
@@ -50,9 +51,10 @@ function checkCommandPermissions(pkg: Package, self: ClusterNode): ProgramFindin
     ...packagePrerequisites(pkg).flatMap(({ kind, name, user }) =>
       kind === 'command' && user === undefined ? programPathOnThisHost(name) : [],
     ),
-    ...configuredChecks(pkg).flatMap(({ target, nodes = pkg.nodes }) =>
-      target.kind === 'command' && target.user === undefined && nodes.includes(self.name) ? target.command[0]! : [],
-    ),
+    ...configuredChecks(pkg).flatMap(({ target, nodes = pkg.nodes }) => {
+      const run = commandOfCheck(target);
+      return run !== null && run.user === undefined && nodes.includes(self.name) ? run.command[0]! : [];
+    }),
     ...(pkg.onDrain?.slice(0, 1) ?? []),
     ...hooksOnNode(pkg, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
   ];

@@ -10,6 +10,7 @@ import { clientNetsByPackage } from '../../core/configured/client-nets.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
+import { traitsOfCheck } from '../../core/configured/check-kinds.js';
 
 type Topology = Scenario['topology'];
 
@@ -53,7 +54,7 @@ export const BGP_CHECK_ADVICE =
 export function packagesBlindToBgpSessions(cluster: Cluster): Package[] {
   return packagesUsingBgp(cluster).filter(({ checks = [] }) => {
     const ofDaemon = checks.filter(({ target }) => ROUTING_DAEMON_CHECK.test(JSON.stringify(target)));
-    return ofDaemon.length > 0 && ofDaemon.every(({ target }) => target.kind === 'process' || target.kind === 'tcp');
+    return ofDaemon.length > 0 && ofDaemon.every(({ target }) => traitsOfCheck(target).shows === 'presence');
   });
 }
 

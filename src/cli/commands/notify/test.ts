@@ -10,6 +10,7 @@ import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTimeSpan } from '../../../render/text/words.js';
 import { ProgressLine } from '../../progress-line.js';
 import { requireTrustedCommands } from '../../trusted-file.js';
+import { commandOfReceiver } from '../../../config/model/notification.js';
 
 interface DeliveryResult {
   receiver: string;
@@ -51,7 +52,7 @@ export default class NotifyTest extends BatonCommand {
     const { args, flags } = await this.parse(NotifyTest);
     const { cluster } = readClusterFile(flags.config);
     const receivers = selectReceivers(namedReceivers(cluster.notify), args.receiver ?? '', flags.config);
-    if (receivers.some(({ kind }) => kind === 'exec'))
+    if (receivers.some((to) => commandOfReceiver(to) !== null))
       await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
     const message = testMessage(cluster.name, flags.severity);
     const progress = new ProgressLine();

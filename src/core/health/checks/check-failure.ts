@@ -5,6 +5,7 @@
 import type { CheckTarget, HealthCheck, Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { HealthCheckState, HealthState } from '../state.js';
+import { commandOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
 
 /** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */
 export interface UnplannedFailure {
@@ -18,13 +19,13 @@ const COMMAND_DELAY_MAX_MS: Ms = 400;
 const TIMED_OUT_SHARE = 0.9;
 
 /** Returns whether the check can fail while the service works, and permits the node to go on serving meanwhile. */
-export function mayFailOnPurpose({ target: { kind }, required, leader }: HealthCheck): boolean {
-  return !required && !leader && (kind === 'file' || kind === 'http' || kind === 'command');
+export function mayFailOnPurpose({ target, required, leader }: HealthCheck): boolean {
+  return !required && !leader && traitsOfCheck(target).mayFailOnPurpose;
 }
 
 function isHung({ target, timeoutMs }: HealthCheck, { failedInMs = 0, passedInMs }: HealthCheckState): boolean {
   if (failedInMs >= TIMED_OUT_SHARE * timeoutMs) return true;
-  return target.kind === 'command' && failedInMs >= (passedInMs ?? 0) + COMMAND_DELAY_MAX_MS;
+  return commandOfCheck(target) !== null && failedInMs >= (passedInMs ?? 0) + COMMAND_DELAY_MAX_MS;
 }
 
 /** Returns the worst failure among this node's checks of the package, or null if they pass or fail on purpose. */

@@ -1,5 +1,6 @@
 /** Recognizes the health checks that test a systemd unit or a process, so that the advice can name what to restart. */
 import type { CheckTarget } from '../../../config/cluster.js';
+import { commandOfCheck, processNameOfCheck } from '../../configured/check-kinds.js';
 
 const UNIT_TEST =
   /^(?:\S*\/)?systemctl (?:-q |--quiet )?(?:is-active|status) (?:-q |--quiet )?(\w[\w@.:-]*)(?: -q| --quiet)?$/;
@@ -7,9 +8,11 @@ const PROCESS_TEST = /^(?:\S*\/)?(?:pidof|pgrep(?: -x)?|(?:killall|pkill) -0) (\
 
 /** Returns the unit that the check tests, or null if that is unknown. A unit that is named after a process is a guess. */
 export function checkedUnit(check: CheckTarget): { unit: string; isGuess: boolean } | null {
-  if (check.kind === 'process') return /^\w[\w.-]*$/.test(check.name) ? { unit: check.name, isGuess: true } : null;
-  if (check.kind !== 'command') return null;
-  const line = check.command.join(' ').replace(/^\S*sh -c /, '');
+  const name = processNameOfCheck(check);
+  if (name !== null) return /^\w[\w.-]*$/.test(name) ? { unit: name, isGuess: true } : null;
+  const run = commandOfCheck(check);
+  if (run === null) return null;
+  const line = run.command.join(' ').replace(/^\S*sh -c /, '');
   const unit = (UNIT_TEST.exec(line) ?? PROCESS_TEST.exec(line))?.[1];
   return unit === undefined ? null : { unit, isGuess: !UNIT_TEST.test(line) };
 }

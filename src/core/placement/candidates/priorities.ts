@@ -5,6 +5,7 @@ import type { PackageStatus } from '../../status.js';
 import type { Outranked } from '../../reporting/reason.js';
 import type { NodeSnapshot } from '../state.js';
 import type { Wording } from '../../reporting/wording.js';
+import { destinationOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 
@@ -65,9 +66,9 @@ export function priorityLead(snapshot: Nodes, pkg: Package, by: string, node: st
   return { code: 'outranked', node, priority, by, byPriority: assumedPriority(snapshot, pkg, by), checks };
 }
 
-/** A check of a file or an interface says nothing about the service itself. */
+/** Returns whether the check says anything about the service itself on that node. */
 export function testsService({ target, preference, nodes }: HealthCheck, node: string): boolean {
-  return !preference && target.kind !== 'file' && target.kind !== 'interface' && (nodes?.includes(node) ?? true);
+  return !preference && traitsOfCheck(target).shows !== 'nothing' && (nodes?.includes(node) ?? true);
 }
 
 /**
@@ -75,7 +76,7 @@ export function testsService({ target, preference, nodes }: HealthCheck, node: s
  * down only if it has passed on that node before.
  */
 function showsOutage({ nodes }: Nodes, pkg: Package, node: string, check: HealthCheck): boolean {
-  if (['tcp', 'http', 'dns'].includes(check.target.kind)) return true;
+  if (destinationOfCheck(check.target) !== null) return true;
   const neverPassed = nodes[node]?.checks[pkg.name]?.neverPassed ?? 0;
   return ((neverPassed >> weightedChecks(pkg).indexOf(check)) & 1) === 0;
 }
