@@ -3,8 +3,8 @@
  * last received from each sender. For the NICs of other nodes, each of their polls reports those times.
  *
  * The matrix judges a window of `frames` consecutive polls that ends now. One frame within the window proves `hears`.
- * Silence proves `not` only if the sender was expected to send during the whole window. A NIC's window begins no earlier
- * than its `windowFrom`, such as the start of full polling, because frames and silence from before then prove nothing.
+ * Silence proves `not` only if the sender was expected to send during the whole window. The window never reaches back
+ * before `windowStart`, which is, for example, the start of full polling.
  *
  * On a large network, a poll has room for only some entries, so they take turns. An entry can therefore be older than
  * the report that contains it, and it expires after `TURNS_MAX` polls. The margins of a fraction of a poll interval only
@@ -17,7 +17,7 @@ import { receptionTimesInReport, TURNS_MAX } from './connectivity.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**
- * How long to wait for the last expected test frame before judging the local NICs, as a fraction of the fast poll
+ * How long to wait for the last expected poll before judging the local NICs, as a fraction of the full poll
  * interval. It is slightly under one half to allow for clock rounding.
  */
 export const LATE_POLL_TOLERANCE_FRACTION = 0.4;
@@ -32,11 +32,26 @@ export type ReceptionState = 'hears' | 'not' | 'undecided' | 'unknown';
 export interface ConnectivityMatrix {
   /** The NICs whose row is known: local NICs with carrier, and remote NICs with a recent report. */
   known: NicKey[];
-  relation(by: NicKey, of: NicKey): ReceptionState;
-  /** Returns the NICs from which the known NIC `by` receives frames. */
-  heardOf(by: NicKey): NicKey[];
-  /** Returns whether `by`, which receives `of`, is known to have received a later frame from it than the local NIC. */
-  hasLaterFrame(by: NicKey, of: NicKey, local: NicKey): boolean;
+  relation(receiver: NicKey, sender: NicKey): ReceptionState;
+  /** Returns the NICs from which a known NIC receives frames. */
+  heardOf(receiver: NicKey): NicKey[];
+  /** Returns whether the witness, which hears the sender, is known to have received a later frame from it than the local NIC. */
+  hasLaterFrame(witness: NicKey, sender: NicKey, local: NicKey): boolean;
+}
+
+/** The evidence from which one matrix is built. */
+interface MatrixContext extends HealthContextWithoutActions {
+  net: NetState;
+  /** The length of the window, in polls. */
+  frames: number;
+  /** The interval of full polling. */
+  fullMs: Ms;
+  /** This node's NICs that have carrier. */
+  localNics: Record<NicKey, NicState>;
+  /** The latest `windowFrom` of those NICs. */
+  latestWindowFrom: Ms;
+  /** A report from before this time is ignored. */
+  reportsFrom: Ms;
 }
 
 export function buildConnectivityMatrix(
@@ -45,88 +60,118 @@ export function buildConnectivityMatrix(
   frames: number,
 ): ConnectivityMatrix {
   const fullMs = fullPollIntervalMs(env);
-  const windowMs = frames * fullMs;
-  const freshAfter = now - Math.max(windowMs + fullMs, env.cluster.timing.pollMs + pollGraceMs(env));
-  const own: Record<NicKey, NicState> = {};
-  let windowFrom = NEVER;
+  const reportsFrom = now - Math.max(frames * fullMs + fullMs, env.cluster.timing.pollMs + pollGraceMs(env));
+  const localNics: Record<NicKey, NicState> = {};
+  let latestWindowFrom = NEVER;
   for (const nic of nicsWithCarrier(state, net)) {
-    own[nic.key] = nic;
-    windowFrom = Math.max(windowFrom, nic.windowFrom);
+    localNics[nic.key] = nic;
+    latestWindowFrom = Math.max(latestWindowFrom, nic.windowFrom);
   }
+  const context: MatrixContext = { env, state, now, net, frames, fullMs, localNics, latestWindowFrom, reportsFrom };
+  const reporting = Object.keys(net.reports).filter((nic) => net.reports[nic]!.at >= reportsFrom);
+  return {
+    known: [...Object.keys(localNics), ...reporting],
+    relation: (receiver, sender) => judgeReception(context, receiver, sender),
+    heardOf: (receiver) => sendersHeardBy(context, receiver),
+    hasLaterFrame: (witness, sender, local) => hasLaterFrame(context, witness, sender, local),
+  };
+}
 
-  // Returns whether a NIC's node is in slow (light) polling. Only that node's polling NICs can then be expected to
-  // send, and at a quarter of the fast rate.
-  const isLight = (of: NicKey): boolean => net.peers[nodeOf(of)] === 'light';
-  // The length of the window for one sender, which depends on how often it sends.
-  const spanOf = (of: NicKey): Ms => frames * (isLight(of) ? env.cluster.timing.pollMs : fullMs);
-  // In light polling, a NIC sends only if it is its node's poller, or polls by itself because it does not hear that one.
-  const owesFrames = (of: NicKey): boolean => {
-    const sender = state.senders[of];
-    return !isLight(of) || sender?.poller === true || sender?.polls === true;
-  };
-  const silence = (of: NicKey, whole: boolean): ReceptionState => {
-    if (!owesFrames(of)) return 'unknown';
-    return whole ? 'not' : 'undecided';
-  };
-  const ownRelation = (by: NicState, of: NicKey): ReceptionState => {
-    const at = by.hears[of]?.at ?? NEVER;
-    const limit = spanOf(of) + LATE_POLL_TOLERANCE_FRACTION * fullMs;
-    // A frame from before the start of the window says nothing about the current state.
-    if (now - at < limit && at >= by.windowFrom) return 'hears';
-    return silence(of, now - by.windowFrom >= limit);
-  };
-  // A cluster may have no heartbeats, and then only the poll frames establish the contact.
-  const contactSince = (nic: NicKey): Ms => {
-    const node = nodeOf(nic);
-    const peer = state.peers[node];
-    return Math.max(state.sessions[node]?.acceptedAt ?? NEVER, peer?.health === 'alive' ? peer.since : NEVER);
-  };
-  // Judges a remote NIC as of the time at which its node wrote the entry about the sender.
-  const theirRelation = (receiver: NicKey, sender: NicKey): ReceptionState => {
-    const report = net.reports[receiver];
-    if (report === undefined || report.at < freshAfter) return 'unknown';
-    const entry = receptionTimesInReport(report)[sender];
-    if (entry === undefined) return 'unknown';
-    const { at: lastHeardAt, said: writtenAt } = entry;
-    const entryLifetimeMs = TURNS_MAX * (isLight(receiver) ? env.cluster.timing.pollMs : fullMs);
-    const isEntryExpired = writtenAt < report.at - entryLifetimeMs;
-    if (isEntryExpired) return 'unknown';
+function judgeReception(context: MatrixContext, receiver: NicKey, sender: NicKey): ReceptionState {
+  const local = context.localNics[receiver];
+  if (local === undefined) return judgeReportedReception(context, receiver, sender);
+  return judgeLocalReception(context, local, sender);
+}
 
-    const windowStart = own[sender]?.windowFrom ?? windowFrom;
-    const spanMs = spanOf(sender);
-    // Reported times are off by the delay of the report, so half a poll interval is allowed for that.
-    const wasHeardInWindow = writtenAt - lastHeardAt < spanMs && lastHeardAt >= windowStart - fullMs / 2;
-    if (wasHeardInWindow) return 'hears';
+/** Judges a local NIC as of now. */
+function judgeLocalReception(context: MatrixContext, receiver: NicState, sender: NicKey): ReceptionState {
+  const { now, fullMs } = context;
+  const lastHeardAt = receiver.hears[sender]?.at ?? NEVER;
+  const start = windowStart(context, receiver.key, sender);
+  const lengthMs = windowLengthMs(context, sender) + LATE_POLL_TOLERANCE_FRACTION * fullMs;
+  if (now - lastHeardAt < lengthMs && lastHeardAt >= start) return 'hears';
+  if (!isExpectedToSend(context, sender)) return 'unknown';
+  return now - start >= lengthMs ? 'not' : 'undecided';
+}
 
-    // A peer drops the frames of a restarted daemon until the two have come into contact.
-    const isUnheardSinceOurStart = sender in own && lastHeardAt < state.startedAt;
-    const mayHaveDroppedOurFrames = isUnheardSinceOurStart && writtenAt - contactSince(receiver) < spanMs;
-    // A peer switches to fast polling only when our first fast poll reaches it, so its window may end a little early.
-    const wasSilentThroughout = writtenAt - Math.max(lastHeardAt, windowStart) >= spanMs - fullMs / 4;
-    return silence(sender, wasSilentThroughout && !mayHaveDroppedOurFrames);
-  };
-  const relation = (by: NicKey, of: NicKey): ReceptionState => {
-    const nic = own[by];
-    return nic === undefined ? theirRelation(by, of) : ownRelation(nic, of);
-  };
-  const known = [...Object.keys(own), ...Object.keys(net.reports).filter((key) => net.reports[key]!.at >= freshAfter)];
-  const heardOf = (by: NicKey): NicKey[] => {
-    const report = net.reports[by];
-    const named = own[by]?.hears ?? (report === undefined ? {} : receptionTimesInReport(report));
-    return Object.keys(named).filter((of) => relation(by, of) === 'hears');
-  };
-  // If the sender's heartbeats have been missing on every network too, its silence is not the fault of one local NIC.
-  const wasAway = (of: NicKey): boolean => {
-    const peer = state.peers[nodeOf(of)];
-    return peer !== undefined && peer.paths.length > 0 && (peer.health !== 'alive' || now - peer.since < windowMs);
-  };
-  const hasLaterFrame = (by: NicKey, of: NicKey, local: NicKey): boolean => {
-    // Another local NIC is judged as of now, so only a remote one can describe a time before the sender fell silent.
-    if (by in own) return true;
-    if (wasAway(of)) return false;
-    const heardThereAt = receptionTimesInReport(net.reports[by]!)[of]!.at;
-    const heardHereAt = own[local]!.hears[of]?.at ?? NEVER;
-    return heardThereAt > heardHereAt + fullMs / 2;
-  };
-  return { known, relation, heardOf, hasLaterFrame };
+/** Judges a remote NIC as of the time at which its node wrote the entry about the sender. */
+function judgeReportedReception(context: MatrixContext, receiver: NicKey, sender: NicKey): ReceptionState {
+  const { state, net, fullMs, localNics, reportsFrom } = context;
+  const report = net.reports[receiver];
+  if (report === undefined || report.at < reportsFrom) return 'unknown';
+  const entry = receptionTimesInReport(report)[sender];
+  if (entry === undefined) return 'unknown';
+  const { at: lastHeardAt, said: writtenAt } = entry;
+  const isEntryExpired = writtenAt < report.at - TURNS_MAX * pollIntervalOf(context, receiver);
+  if (isEntryExpired) return 'unknown';
+
+  const start = windowStart(context, receiver, sender);
+  const lengthMs = windowLengthMs(context, sender);
+  // Reported times are off by the delay of the report, so half a poll interval is allowed for that.
+  if (writtenAt - lastHeardAt < lengthMs && lastHeardAt >= start - fullMs / 2) return 'hears';
+  if (!isExpectedToSend(context, sender)) return 'unknown';
+
+  // A peer drops the frames of a restarted daemon until the two have come into contact.
+  const isUnheardSinceOurStart = sender in localNics && lastHeardAt < state.startedAt;
+  if (isUnheardSinceOurStart && writtenAt - inContactSince(context, nodeOf(receiver)) < lengthMs) return 'undecided';
+  // A peer switches to full polling only when our first full poll reaches it, so its window may end a little early.
+  const wasSilentThroughout = writtenAt - Math.max(lastHeardAt, start) >= lengthMs - fullMs / 4;
+  return wasSilentThroughout ? 'not' : 'undecided';
+}
+
+/**
+ * Returns the time before which frames and silence between two NICs prove nothing. Only local NICs have such a time, so
+ * a pair takes it from its local end, preferably the receiver. A pair of remote NICs takes the latest one.
+ */
+function windowStart({ localNics, latestWindowFrom }: MatrixContext, receiver: NicKey, sender: NicKey): Ms {
+  const localEnd = localNics[receiver] ?? localNics[sender];
+  return localEnd?.windowFrom ?? latestWindowFrom;
+}
+
+function windowLengthMs(context: MatrixContext, sender: NicKey): Ms {
+  return context.frames * pollIntervalOf(context, sender);
+}
+
+function isInLightPolling({ net }: MatrixContext, nic: NicKey): boolean {
+  return net.peers[nodeOf(nic)] === 'light';
+}
+
+function pollIntervalOf(context: MatrixContext, nic: NicKey): Ms {
+  return isInLightPolling(context, nic) ? context.env.cluster.timing.pollMs : context.fullMs;
+}
+
+/** In light polling, a NIC sends only if it is its node's poller, or polls by itself because it does not hear that one. */
+function isExpectedToSend(context: MatrixContext, nic: NicKey): boolean {
+  if (!isInLightPolling(context, nic)) return true;
+  const sender = context.state.senders[nic];
+  return sender?.poller === true || sender?.polls === true;
+}
+
+/** A cluster may have no heartbeats, and then only the poll frames establish the contact. */
+function inContactSince({ state }: MatrixContext, node: string): Ms {
+  const peer = state.peers[node];
+  return Math.max(state.sessions[node]?.acceptedAt ?? NEVER, peer?.health === 'alive' ? peer.since : NEVER);
+}
+
+function sendersHeardBy(context: MatrixContext, receiver: NicKey): NicKey[] {
+  const report = context.net.reports[receiver];
+  const everHeard = context.localNics[receiver]?.hears ?? (report === undefined ? {} : receptionTimesInReport(report));
+  return Object.keys(everHeard).filter((sender) => judgeReception(context, receiver, sender) === 'hears');
+}
+
+function hasLaterFrame(context: MatrixContext, witness: NicKey, sender: NicKey, local: NicKey): boolean {
+  const { net, fullMs, localNics } = context;
+  // Another local NIC is judged as of now, so only a remote one can describe a time before the sender fell silent.
+  if (witness in localNics) return true;
+  if (wasNodeSilent(context, nodeOf(sender))) return false;
+  const heardThereAt = receptionTimesInReport(net.reports[witness]!)[sender]!.at;
+  const heardHereAt = localNics[local]!.hears[sender]?.at ?? NEVER;
+  return heardThereAt > heardHereAt + fullMs / 2;
+}
+
+/** If a node's heartbeats have been missing on every network too, its silence is not the fault of one local NIC. */
+function wasNodeSilent({ state, now, frames, fullMs }: MatrixContext, node: string): boolean {
+  const peer = state.peers[node];
+  if (peer === undefined || peer.paths.length === 0) return false;
+  return peer.health !== 'alive' || now - peer.since < frames * fullMs;
 }
