@@ -325,8 +325,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/moves/handover.ts',
-        find: '    if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);\n',
-        replace: '    if (node === receiver && receiver === null) stopBefore(epoch);\n',
+        find: '    if (node === destination && !isListed(election.released, key)) stopBefore(epoch);\n',
+        replace: '    if (node === destination && destination === null) stopBefore(epoch);\n',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],

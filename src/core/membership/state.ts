@@ -103,12 +103,12 @@ export interface CoordinatorState {
   /** The reason why each voter was added or removed in the last change, by name. */
   why: Record<string, string>;
   /**
-   * The progress of the moves in which the old node serves until the new one is ready (rule C7). A move is in
-   * `prepared` once the new node has stored it, and the old node is then told to release the package. It is in `given`
-   * once the package is released, and the new node is then told to start it.
+   * The progress of the moves in which the source serves until the destination is ready (rule C7). A move is in
+   * `prepared` once the destination has stored it, and the source is then told to release the package. It is in
+   * `released` once the source has done so, and the destination is then told to start the package.
    */
   prepared: string[];
-  given: string[];
+  released: string[];
   /**
    * The package moves that were abandoned before the destination node was told to start. Each is kept until that node
    * has stored the cluster state version `until`, so that it never acts on the abandoned move.

@@ -44,7 +44,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
   if (state.membership.election.role === 'coordinator')
-    fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
+    fillMissing(state.membership.election, { prepared: [], released: [], withheld: [] });
   const host = {
     cluster: options.cluster,
     self: options.cluster.nodes.find(({ name }) => name === options.node)!,
@@ -121,6 +121,8 @@ function isRecord(value: unknown): value is object {
 /** Renames the fields that versions up to 0.8.0 recorded under other names. */
 function renameFieldsOf080({ membership, takeover }: NodeState): void {
   for (const peer of Object.values(membership.peers)) move(peer, 'standing', 'header');
+  move(membership.election, 'given', 'released');
+  if (membership.arbiter?.suspended) move(membership.arbiter.suspended.election, 'given', 'released');
   for (const net of Object.values(takeover.nets)) {
     move(net, 'portfolio', 'nicConfig');
     if (net.mac.move !== null) move(net.mac.move.request, 'portfolio', 'nicConfig');

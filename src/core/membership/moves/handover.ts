@@ -1,16 +1,18 @@
 /**
- * Implements the prepared move (rule C7). The receiving node stores the order before the source node releases the
- * package, so that clients never wait for a disk write.
- *
- *   source          serves ──────────────────────────learns of the commit──▶ releases, confirms
- *   cluster state   names both ──stored by the receiver──▶ │                            │
- *   receiver                                                                            └─learns of the commit──▶ starts
+ * Implements the prepared move (rule C7), which takes a package from a source node to a destination node. The
+ * destination stores the placement before the source releases the package, so that clients never wait for a disk write.
  *
  * A node obeys a cluster state only after it learns that the state is committed (rules N3, N5), so the coordinator
- * sequences the move by when it notifies each node. A new coordinator finds both nodes in the cluster state and does
- * the same. The source node is the placement's `giver`. A failover from a dead node uses the same move, in which the end
- * of the source's leases counts as its release. The coordinator lists a move as `prepared` once the receiver has stored
- * it, and as `given` once the source has released it.
+ * sequences the move by when it tells each node:
+ *
+ *   1. The coordinator commits a placement that names both nodes. The source goes on serving.
+ *   2. The destination has stored it, and the move is `prepared`. The source is told, and releases the package.
+ *   3. The source has confirmed that, and the move is `released`. The destination is told, and starts the package.
+ *   4. The package runs, and the coordinator removes the source from the placement.
+ *
+ * A new coordinator finds both nodes in the cluster state and does the same. A failover from a dead node uses the same
+ * move, in which the end of the source's leases counts as its release. The stored placement calls the source `giver`, and
+ * the destination `node`.
  */
 import { memoizeByObject } from '../../base/computed-once.js';
 import {
@@ -33,21 +35,22 @@ interface Handover {
   /** Identifies the move by package and epoch, so that a later placement counts as a different move. */
   key: string;
   source: string;
-  receiver: string | null;
+  /** It is null if the package is no longer placed on any node. */
+  destination: string | null;
 }
 
 const NONE: readonly Handover[] = [];
 
 /**
- * Lists the prepared moves in a cluster state, without the relayed ones. The result is cached, because it is needed for every message and is
- * usually empty.
+ * Lists the prepared moves in a cluster state, without the relayed ones. The result is cached, because it is needed for
+ * every message and is usually empty.
  */
 const handoversIn = memoizeByObject(({ placements }: ClusterState): readonly Handover[] => {
   const found = Object.entries(placements).flatMap(([name, placement]) => {
     const move = moveOf(placement);
     if (move.is !== 'prepared') return [];
-    const { node: receiver, epoch } = placement;
-    return { name, epoch, key: keyOf(name, epoch), source: move.source.node, receiver };
+    const { node: destination, epoch } = placement;
+    return { name, epoch, key: keyOf(name, epoch), source: move.source.node, destination };
   });
   return found.length === 0 ? NONE : found;
 });
@@ -62,7 +65,7 @@ function handovers({ state }: MembershipContextWithoutActions): readonly Handove
 }
 
 /**
- * Returns whether the package may use a prepared move, in which the old node serves until the new one is ready. The
+ * Returns whether the package may use a prepared move, in which the source serves until the destination is ready. The
  * package must have only addresses, which the nftables gate keeps from answering on two nodes even if one is late.
  * Every known node must support prepared moves, because any of them may become coordinator. `quorum: none` is excluded,
  * because either node may continue alone in the middle of the move.
@@ -86,20 +89,20 @@ export function commitVersionToReportToNode(
   election: CoordinatorState,
   node: string,
 ): StateVersion {
-  let known = election.committed;
+  let reported = election.committed;
   const stopBefore = (epoch: StateVersion): void => {
-    if (compareVersions(known, epoch) >= 0) known = { term: epoch.term, revision: epoch.revision - 1 };
+    if (compareVersions(reported, epoch) >= 0) reported = { term: epoch.term, revision: epoch.revision - 1 };
   };
-  for (const { key, receiver, epoch, source } of handovers(context)) {
+  for (const { key, destination, epoch, source } of handovers(context)) {
     if (node === source && !isListed(election.prepared, key)) stopBefore(epoch);
-    if (node === receiver && !isListed(election.given, key)) stopBefore(epoch);
+    if (node === destination && !isListed(election.released, key)) stopBefore(epoch);
   }
   // A node that was downgraded during a relayed move would take it for a prepared one, and start too early.
   const { peers, record } = context.state;
   if (record.document !== null && peers[node]?.abilities.knowsRelays === false)
     for (const [, move] of relayedMoves(record.document)) if (move.node === node) stopBefore(move.epoch);
   for (const withheld of election.withheld) if (withheld.node === node) stopBefore(withheld.epoch);
-  return known;
+  return reported;
 }
 
 /**
@@ -114,26 +117,23 @@ export function abandonHandover(
   next: Placement,
   until: StateVersion,
 ): void {
-  const present = document.placements[name];
-  if (!hasMoveInProgress(present) || present.node === null || present.node === next.node) return;
-  if (!mayNewOwnerHaveStartedPackage(election, document, name))
-    election.withheld.push({ node: present.node, epoch: present.epoch, until });
+  const placement = document.placements[name];
+  if (!hasMoveInProgress(placement)) return;
+  const { node: destination, epoch } = placement;
+  if (destination === null || destination === next.node) return;
+  if (!mayDestinationHaveStarted(election, document, name)) election.withheld.push({ node: destination, epoch, until });
 }
 
 /**
- * Returns whether the receiver may have started the package. It cannot have if this coordinator began the move and has
+ * Returns whether the destination may have started the package. It cannot have if this coordinator began the move and has
  * not notified it. The destination node of a relayed move needs no notice from the coordinator (rule M7).
  */
-export function mayNewOwnerHaveStartedPackage(
-  election: CoordinatorState,
-  document: ClusterState,
-  name: string,
-): boolean {
+export function mayDestinationHaveStarted(election: CoordinatorState, document: ClusterState, name: string): boolean {
   const placement = document.placements[name]!;
   if (moveOf(placement).is !== 'prepared') return true;
   const { epoch } = placement;
   const isFromEarlierCoordinator = epoch.term !== document.version.term;
-  return isFromEarlierCoordinator || isListed(election.given, keyOf(name, epoch));
+  return isFromEarlierCoordinator || isListed(election.released, keyOf(name, epoch));
 }
 
 /**
@@ -145,39 +145,53 @@ export function advanceHandovers(
   election: CoordinatorState,
   hasReleased: (name: string, source: string) => boolean,
 ): string[] {
-  const { env, state } = context;
-  const hasStored = (node: string | null, version: StateVersion): boolean => {
-    if (node === env.self.name) return isRecordOnDisk(state);
-    const stored = election.answered[node ?? '']?.version;
-    return stored !== undefined && compareVersions(stored, version) >= 0;
-  };
-  if (election.withheld.length > 0)
-    election.withheld = election.withheld.filter(({ node, until }) => !hasStored(node, until));
-  const present = handovers(context);
-  if (election.prepared.length + election.given.length > 0) {
-    const keys = new Set(present.map(({ key }) => key));
-    const isPresent = (key: string): boolean => keys.has(key);
-    election.prepared = election.prepared.filter(isPresent);
-    election.given = election.given.filter(isPresent);
-  }
-  const prepared: string[] = [];
-  const given: string[] = [];
-  const due: (string | null)[] = [];
-  for (const { name, key, receiver, epoch, source } of present) {
+  const moves = handovers(context);
+  forgetEndedHandovers(context, election, moves);
+  const newlyPrepared: string[] = [];
+  const newlyReleased: string[] = [];
+  const toNotify: (string | null)[] = [];
+  for (const { name, key, epoch, source, destination } of moves) {
     if (compareVersions(election.committed, epoch) < 0) continue;
-    if (hasStored(receiver, epoch) && !isListed(election.prepared, key)) {
-      prepared.push(key);
-      due.push(source);
+    if (hasStored(context, election, destination, epoch) && !isListed(election.prepared, key)) {
+      newlyPrepared.push(key);
+      toNotify.push(source);
     }
-    if (!isListed(election.given, key) && hasReleased(name, source)) {
-      given.push(key);
-      due.push(receiver);
+    if (!isListed(election.released, key) && hasReleased(name, source)) {
+      newlyReleased.push(key);
+      toNotify.push(destination);
     }
   }
-  if (due.length === 0) return [];
-  election.prepared = [...election.prepared, ...prepared];
-  election.given = [...election.given, ...given];
-  return otherNodeNames(env).filter((node) => due.includes(node));
+  if (toNotify.length === 0) return [];
+  // `isListed` indexes each array once, so the lists are replaced instead of extended.
+  election.prepared = [...election.prepared, ...newlyPrepared];
+  election.released = [...election.released, ...newlyReleased];
+  return otherNodeNames(context.env).filter((node) => toNotify.includes(node));
+}
+
+/** Forgets the moves that are no longer in the cluster state, and the abandoned ones that can do no more harm. */
+function forgetEndedHandovers(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  moves: readonly Handover[],
+): void {
+  if (election.withheld.length > 0)
+    election.withheld = election.withheld.filter(({ node, until }) => !hasStored(context, election, node, until));
+  if (election.prepared.length === 0 && election.released.length === 0) return;
+  const keys = new Set(moves.map(({ key }) => key));
+  election.prepared = election.prepared.filter((key) => keys.has(key));
+  election.released = election.released.filter((key) => keys.has(key));
+}
+
+function hasStored(
+  { env, state }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string | null,
+  version: StateVersion,
+): boolean {
+  if (node === null) return false;
+  if (node === env.self.name) return isRecordOnDisk(state);
+  const stored = election.answered[node]?.version;
+  return stored !== undefined && compareVersions(stored, version) >= 0;
 }
 
 /**
@@ -192,14 +206,14 @@ export function placementRevertedToSourceNode(
 ): Placement | null {
   const placement = document.placements[name]!;
   const move = moveOf(placement);
-  if (move.is !== 'prepared' || mayNewOwnerHaveStartedPackage(election, document, name)) return null;
-  const wasNotified = isListed(election.prepared, keyOf(name, placement.epoch));
-  return { node: move.source.node, epoch: wasNotified ? next : move.source.epoch, state: 'run' };
+  if (move.is !== 'prepared' || mayDestinationHaveStarted(election, document, name)) return null;
+  const wasSourceNotified = isListed(election.prepared, keyOf(name, placement.epoch));
+  return { node: move.source.node, epoch: wasSourceNotified ? next : move.source.epoch, state: 'run' };
 }
 
 /**
  * Returns the cluster state without the source nodes of finished moves, so that a later coordinator need not ask them.
- * Returns null if no move has finished. `runs` returns whether the receiver reports the package as running.
+ * Returns null if no move has finished. `runs` returns whether the destination reports the package as running.
  */
 export function withoutFinishedHandovers(
   election: CoordinatorState,
@@ -208,8 +222,8 @@ export function withoutFinishedHandovers(
 ): ClusterState | null {
   const placements = { ...document.placements };
   let isChanged = false;
-  for (const { name, key, receiver } of handoversIn(document)) {
-    if (receiver === null || !isListed(election.given, key) || !runs(name, receiver)) continue;
+  for (const { name, key, destination } of handoversIn(document)) {
+    if (destination === null || !isListed(election.released, key) || !runs(name, destination)) continue;
     const { giver, ...placement } = placements[name]!;
     placements[name] = placement;
     isChanged = true;

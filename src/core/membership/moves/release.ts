@@ -15,7 +15,7 @@ import { isRecordOnDisk } from '../replication/durable.js';
 import { exclusivePackages, isCutOffFromStorage, findStorageUser, watchdogResetAt } from '../fencing/exclusive.js';
 import { isFenced, waitsForFence } from '../fencing/fence.js';
 import { fenceAgentsForNode } from '../fencing/fence-agent.js';
-import { mayNewOwnerHaveStartedPackage } from './handover.js';
+import { mayDestinationHaveStarted } from './handover.js';
 import { mayServeAfterLeaseExpires } from '../leases/maintenance.js';
 import { restartGraceEndsAt } from '../leases/restart.js';
 import {
@@ -106,7 +106,7 @@ export function isPackageFreeToMove(context: MembershipContextWithoutActions, na
     case 'prepared':
       if (!isReleasedBySource(context, election, name, move.source.node)) return false;
       // A new node that was never told to start has nothing to release.
-      if (!mayNewOwnerHaveStartedPackage(election, record.document, name)) return true;
+      if (!mayDestinationHaveStarted(election, record.document, name)) return true;
       return isReleasedByPlacedNode(context, election, name, placement);
     case 'relayed':
       // Rule M7: the new node's kernel answers forwarded frames without being told, so both nodes must release.

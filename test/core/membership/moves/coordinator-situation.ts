@@ -35,7 +35,7 @@ export interface Situation {
   agents?: 'optional' | 'required';
   betaFenced?: Pick<FenceOperation, 'cut'>;
   isInMaintenance?: boolean;
-  handover?: 'prepared' | 'given';
+  handover?: 'prepared' | 'released';
   isFollower?: boolean;
   kind?: 'solo';
 }

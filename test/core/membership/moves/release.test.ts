@@ -62,7 +62,7 @@ test.each<[string, Situation, string]>([
   ['a third node may use the storage', { ...STORAGE, gamma: {}, placement: { ...STOPPING, isLetGo: true } }, 'held'],
   ['a prepared move waits for its source', { placement: PREPARED, beta: GONE }, 'held'],
   ['a destination that was not told has nothing', { placement: PREPARED, gamma: RELEASED }, 'free'],
-  ['a destination that was told may serve', { placement: PREPARED, gamma: RELEASED, handover: 'given' }, 'held'],
+  ['a destination that was told may serve', { placement: PREPARED, gamma: RELEASED, handover: 'released' }, 'held'],
   [
     'an earlier coordinator may have told it',
     { placement: { ...PREPARED, epoch: makeVersion(0, 5) }, gamma: GONE },

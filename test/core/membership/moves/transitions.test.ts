@@ -81,7 +81,7 @@ const PREPARED_ROWS: Row[] = [
   ['no second move begins', {}, run('alpha', BETA), 'refused'],
   ['a source that was not told keeps its epoch', {}, run('gamma', BETA_RELAYS), anew('gamma', { epoch: SOURCE_EPOCH })],
   ['a source that was told starts again', { handover: 'prepared' }, run('gamma'), anew('gamma')],
-  ['a destination that was told may serve', { handover: 'given' }, run('gamma'), 'refused'],
+  ['a destination that was told may serve', { handover: 'released' }, run('gamma'), 'refused'],
   ['a stop does not return the package', {}, halt('gamma'), 'refused'],
 ];
 
