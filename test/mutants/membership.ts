@@ -64,8 +64,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/elections/election.ts',
-        find: 'becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document));',
-        replace: 'becomeCoordinator(context, Math.min(now, newest + maxLeaseExpiryMs(env, document)));',
+        find: 'becomeCoordinator(context, lastAnsweredAt + maxLeaseExpiryMs(env, document));',
+        replace: 'becomeCoordinator(context, Math.min(context.now, lastAnsweredAt + maxLeaseExpiryMs(env, document)));',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],

@@ -1,12 +1,16 @@
 /**
  * Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E13).
  *
- * It is Raft's election, with two additions for leases. A voter refuses to vote shortly after it has heard from a
- * coordinator (`heardAt`). Each vote also says when the voter last answered one (`answeredAt`). A coordinator can grant
- * leases only for a limited time after a majority has answered it (`majorityLeaseEnd`), so the winner computes from the
- * latest such answer when all older leases have expired.
+ *   follower ──timeout──▶ pre-candidate ──a majority of pre-votes──▶ candidate ──a majority of votes──▶ coordinator
  *
- * A node is `unleased` while it is the only voter, and so keeps its gate open without a lease. Nobody may replace it then.
+ * It is Raft's election with pre-votes, and has two additions for leases:
+ *
+ * - A voter supports no candidate shortly after it has heard from a coordinator (`heardAt`).
+ * - Each vote says when the voter last answered a coordinator (`answeredAt`). A coordinator can grant leases only for a
+ *   limited time after a majority has answered it, so the winner can compute when all older leases have expired.
+ *
+ * `state.election` holds this node's role, and `state.record` its durable record: the term, the vote and the cluster
+ * state (`document`). A message that is enqueued here is sent only once that record is on disk (rule P1).
  */
 import type { VoteRequestMessage, VoteReplyMessage } from '../../wire/membership-message.js';
 import type { Ms } from '../../input.js';
@@ -29,6 +33,7 @@ import {
   clusterStateVersionInRecord,
   voterKey,
   type CandidateState,
+  type ElectionRole,
   type MembershipState,
   type VoterKey,
   type MembershipContext,
@@ -46,27 +51,32 @@ import {
 const RETRY_BACKOFF_FACTOR = 1.5;
 
 /**
- * Rule E2: starts a pre-vote if the election timeout has expired. A node does not campaign if it has no cluster state,
- * if its record is not on disk yet, or if it `mustNotLead`: it is a clone of another machine, has been removed from the
- * configuration, or has been restored from a snapshot.
+ * Rule E2: starts a pre-vote if the election timeout has expired. A node `mustNotLead` if it is a clone of another
+ * machine, has been removed from the configuration, or has been restored from a snapshot.
  */
 export function campaignIfDue(context: MembershipContextWithoutActions, mustNotLead: boolean): void {
   const { state, now } = context;
   if (!isElectionDue(context) || state.election.role === 'coordinator') return;
   scheduleElectionRetry(context, retryMs(context));
   const { document } = state.record;
-  if (document === null || !isRecordOnDisk(state) || mustNotLead) return;
-  // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
-  // is right.
-  if (document.alone === true) return;
-  if (isWaitingForPeersAfterBoot(context, document) || votersAwaitedAfterBoot(context, document).length > 0) return;
-  if (mustNotCampaignAfterRollback(context) || yieldsToForcedPeer(context, document)) return;
+  if (document === null || mustNotLead || !mayCampaign(context, document)) return;
   state.tries++;
   const round = ++state.sequence;
   const candidacy = undecidedCandidacy(state);
   const yes = { [selfVoterKey(context)]: true } as const;
   state.election = { role: 'pre-candidate', round, since: now, yes, ...(candidacy && { candidacy }) };
   requestVotes(context, { pre: true, term: termOfNextElection(context, document), round });
+}
+
+function mayCampaign(context: MembershipContextWithoutActions, document: ClusterState): boolean {
+  if (!isRecordOnDisk(context.state)) return false;
+  // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
+  // is right.
+  if (document.alone === true) return false;
+  // Rules E10 and E11: after a power cut, the other nodes may still be booting.
+  if (isWaitingForPeersAfterBoot(context, document)) return false;
+  if (votersAwaitedAfterBoot(context, document).length > 0) return false;
+  return !mustNotCampaignAfterRollback(context) && !yieldsToForcedPeer(context, document);
 }
 
 /** Returns the candidacy whose votes may still arrive, even if the next pre-vote has begun. */
@@ -93,13 +103,13 @@ export function isWaitingForPeersAfterBoot(context: MembershipContextWithoutActi
   const { state, now } = context;
   if (now >= state.patientUntil || state.arbiter === null) return false;
   const self = selfVoterKey(context);
-  const present = (voter: VoterKey): boolean =>
+  const isOnline = (voter: VoterKey): boolean =>
     voter === self ||
     Object.entries(state.peers).some(
       ([name, { health, header }]) =>
         health === 'alive' && header !== null && voter === voterKey({ name, storageId: header.storageId }),
     );
-  return !isQuorum(document.voters, present);
+  return !isQuorum(document.voters, isOnline);
 }
 
 function requestVotes(
@@ -112,132 +122,168 @@ function requestVotes(
     enqueueMessage(state, node, { kind: 'ask', pre, term, version, storageId, round });
 }
 
+/** Replies to a request for a vote or a pre-vote. */
+function sendReply(
+  { state, now }: MembershipContextWithoutActions,
+  candidate: string,
+  { pre, round }: VoteRequestMessage,
+  answer: 'granted' | 'refused',
+): void {
+  const { term, storageId } = state.record;
+  const yes = answer === 'granted';
+  enqueueMessage(state, candidate, { kind: 'reply', pre, yes, term, storageId, round, ageMs: now - state.answeredAt });
+}
+
+/** Returns whether a candidate's cluster state is at least as new as this voter's. */
 function isUpToDate(state: MembershipState, version: VoteRequestMessage['version']): boolean {
   return compareVersions(version, clusterStateVersionInRecord(state.record)) >= 0;
 }
 
 /** Returns whether a coordinator is active, as far as this voter knows. */
 function hasActiveCoordinator({ env, state, now }: MembershipContextWithoutActions): boolean {
-  // Rule O4: another coordinator would rely on a lease that does not bind this node's gate.
+  // Rule O4: the only voter keeps its gate open without a lease, so another coordinator could not rely on a lease's end.
   if (state.unleased !== undefined) return true;
   if (now - state.heardAt < minElectionTimeoutMs(env)) return true;
   return state.election.role === 'coordinator' && now < majorityLeaseEnd(env, state, state.election);
 }
 
-export function handleVoteRequest(context: MembershipContext, node: string, message: VoteRequestMessage): void {
-  const { state, now } = context;
+export function handleVoteRequest(context: MembershipContext, node: string, request: VoteRequestMessage): void {
   if (awaitsTermsAfterRollback(context)) return;
-  if (message.pre) return handlePreVoteRequest(context, node, message);
-  const { term, version, storageId, round } = message;
-  const candidate: Voter = { name: node, storageId };
-  const isCandidate = (voted: Voter | null): boolean => voted !== null && voterKey(voted) === voterKey(candidate);
-  const reply = (yes: boolean): void =>
-    enqueueMessage(state, node, {
-      kind: 'reply',
-      pre: false,
-      yes,
-      term: state.record.term,
-      storageId: state.record.storageId,
-      round,
-      ageMs: now - state.answeredAt,
-    });
-  if (term < state.record.term || (term === state.record.term && !isCandidate(state.record.votedFor)))
-    return reply(false);
-  // Rule E5: while a coordinator is active, the request is refused without adopting its term. Rule P2: a voter without
-  // state does not vote.
-  if (hasActiveCoordinator(context) || state.record.document === null) return;
-  if (!isUpToDate(state, version)) return followHigherTerm(context, term);
-  // One write stores both the term and the vote, because the candidate waits for it.
-  if (term > state.record.term) {
-    becomeFollower(context);
-    updateDurableRecord(context, { term, votedFor: candidate });
-  }
-  resetElectionTimer(context);
-  reply(true);
+  if (request.pre) answerPreVoteRequest(context, node, request);
+  else answerVoteRequest(context, node, request);
 }
 
 /** Rule E4: answers a pre-vote request without changing any durable state. */
-function handlePreVoteRequest(
+function answerPreVoteRequest(
   context: MembershipContextWithoutActions,
   node: string,
-  message: VoteRequestMessage,
+  request: VoteRequestMessage,
 ): void {
   const { env, state, now } = context;
-  const { term, version, round } = message;
   // Rule D3: the reply would wait for the disk, and could then disturb the election that this node is storing.
   if (!isRecordOnDisk(state)) return;
-  const { heartbeatMs } = env.cluster.timing;
-  const { election } = state;
-  let yes =
-    term > state.record.term &&
+  const wouldVote =
+    request.term > state.record.term &&
     !hasActiveCoordinator(context) &&
     state.record.document !== null &&
-    isUpToDate(state, version);
-  if (yes && election.role === 'pre-candidate' && now - election.since < heartbeatMs / 2) {
-    // Both nodes have just begun to campaign. The newer cluster state wins, and then the name that sorts first.
-    const order = compareVersions(version, clusterStateVersionInRecord(state.record));
-    const hasPrecedence = order < 0 || (order === 0 && node > env.self.name);
-    if (hasPrecedence) yes = false;
-    else state.election = { role: 'follower' };
+    isUpToDate(state, request.version);
+  if (!wouldVote) return sendReply(context, node, request, 'refused');
+  if (hasJustBegunPreVote(context)) {
+    if (hasPrecedenceOver(context, node, request)) return sendReply(context, node, request, 'refused');
+    state.election = { role: 'follower' };
   }
-  if (yes) postponeElectionUntil(state, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
-  const { record } = state;
-  enqueueMessage(state, node, {
-    kind: 'reply',
-    pre: true,
-    yes,
-    term: record.term,
-    storageId: record.storageId,
-    round,
-    ageMs: now - state.answeredAt,
-  });
+  postponeElectionUntil(state, now + randomBetween(env, 0.5, 1) * minElectionTimeoutMs(env));
+  sendReply(context, node, request, 'granted');
 }
 
-export function handleVoteReply(context: MembershipContext, node: string, message: VoteReplyMessage): void {
-  const { env, state, now } = context;
-  const { pre, yes, term, storageId, round, ageMs } = message;
-  if (term > state.record.term) return followHigherTerm(context, term);
+function hasJustBegunPreVote({ env, state: { election }, now }: MembershipContextWithoutActions): boolean {
+  return election.role === 'pre-candidate' && now - election.since < env.cluster.timing.heartbeatMs / 2;
+}
+
+/** Of two nodes that campaign at once, the one with the newer cluster state goes on, or else the one whose name sorts first. */
+function hasPrecedenceOver(
+  { env, state }: MembershipContextWithoutActions,
+  rival: string,
+  request: VoteRequestMessage,
+): boolean {
+  const order = compareVersions(clusterStateVersionInRecord(state.record), request.version);
+  return order === 0 ? env.self.name < rival : order > 0;
+}
+
+/** Rule E5: casts at most one vote in each term. */
+function answerVoteRequest(context: MembershipContext, node: string, request: VoteRequestMessage): void {
+  const { state } = context;
+  const { term: ownTerm, votedFor, document } = state.record;
+  const candidate: Voter = { name: node, storageId: request.storageId };
+  const isNewTerm = request.term > ownTerm;
+  const isRepeated = request.term === ownTerm && votedFor !== null && voterKey(votedFor) === voterKey(candidate);
+  if (!isNewTerm && !isRepeated) return sendReply(context, node, request, 'refused');
+  // While a coordinator is active, the request is ignored, and its term is not adopted.
+  if (hasActiveCoordinator(context)) return;
+  // Rule P2: a voter without state does not vote.
+  if (document === null) return;
+  if (!isUpToDate(state, request.version)) return followHigherTerm(context, request.term);
+  if (isNewTerm) {
+    becomeFollower(context);
+    // One write stores both the term and the vote, because the candidate waits for it.
+    updateDurableRecord(context, { term: request.term, votedFor: candidate });
+  }
+  resetElectionTimer(context);
+  sendReply(context, node, request, 'granted');
+}
+
+export function handleVoteReply(context: MembershipContext, node: string, reply: VoteReplyMessage): void {
+  if (reply.term > context.state.record.term) return followHigherTerm(context, reply.term);
+  const voter = voterKey({ name: node, storageId: reply.storageId });
+  if (reply.pre) recordPreVote(context, voter, reply);
+  else recordVote(context, voter, reply);
+}
+
+function recordPreVote(
+  { env, state, now }: MembershipContextWithoutActions,
+  voter: VoterKey,
+  { yes, round, ageMs }: VoteReplyMessage,
+): void {
   const { election } = state;
-  const voter = voterKey({ name: node, storageId });
-  const answeredCoordinatorAt = now - ageMs;
-  if (pre) {
-    if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
-    if (!yes && round > 0 && answeredCoordinatorAt > state.heardAt + minElectionTimeoutMs(env))
-      state.peerAnsweredCoordinatorAt = answeredCoordinatorAt;
+  if (yes) {
+    if (election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
     return;
   }
+  // The voter may still follow a coordinator that this node no longer hears.
+  const answeredAt = now - ageMs;
+  if (round > 0 && answeredAt > state.heardAt + minElectionTimeoutMs(env)) state.peerAnsweredCoordinatorAt = answeredAt;
+}
+
+/** A vote is recorded as the time at which its voter last answered a coordinator. */
+function recordVote(
+  { state, now }: MembershipContextWithoutActions,
+  voter: VoterKey,
+  { yes, term, ageMs }: VoteReplyMessage,
+): void {
   const candidacy = undecidedCandidacy(state);
   if (!yes || candidacy === undefined || term !== state.record.term) return;
-  candidacy.votes[voter] = Math.max(candidacy.votes[voter] ?? answeredCoordinatorAt, answeredCoordinatorAt);
+  candidacy.votes[voter] = Math.max(candidacy.votes[voter] ?? -Infinity, now - ageMs);
+  // A late vote ends the next pre-vote, because it may complete the majority of this term.
   state.election = candidacy;
 }
 
-/**
- * Counts the votes of the current round. With a quorum, a pre-candidate becomes a candidate and a candidate becomes the
- * coordinator.
- */
+/** Counts the votes of the current round, and takes the next step if they are a majority. */
 export function tallyVotes(context: MembershipContext): void {
-  const { env, state, now } = context;
-  const { election } = state;
-  const { document } = state.record;
-  if (document === null) return;
-  if (election.role === 'pre-candidate') {
-    const arbiter = wouldArbiterGrantVote(context) ? arbiterVoterKey(state) : null;
-    if (!isQuorum(document.voters, (voter) => election.yes[voter] === true || voter === arbiter)) return;
-    const term = termOfNextElection(context, document);
-    updateDurableRecord(context, { term, votedFor: selfVoter(context) });
-    state.election = { role: 'candidate', since: now, votes: {}, askedArbiter: false };
-    requestVotes(context, { pre: false, term, round: ++state.sequence });
-  } else if (election.role === 'candidate') {
-    const own = selfVoterKey(context);
-    if (isRecordOnDisk(state)) election.votes[own] = state.answeredAt;
-    if (election.votes[own] === undefined) return;
-    if (!isQuorum(document.voters, (voter) => election.votes[voter] !== undefined)) return;
-    // Compute when the previous coordinator's leases expire from the latest contact with it that any voter reports
-    // (rule E8). Use all votes and not only a quorum, because it is unknown which voter that coordinator relied on.
-    const newest = Math.max(...Object.values(election.votes));
-    becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document));
-  }
+  const { election, record } = context.state;
+  if (record.document === null) return;
+  if (election.role === 'pre-candidate') becomeCandidateIfSupported(context, election, record.document);
+  else if (election.role === 'candidate') becomeCoordinatorIfElected(context, election, record.document);
+}
+
+function becomeCandidateIfSupported(
+  context: MembershipContext,
+  preVote: ElectionRole & { role: 'pre-candidate' },
+  document: ClusterState,
+): void {
+  const { state, now } = context;
+  const arbiter = wouldArbiterGrantVote(context) ? arbiterVoterKey(state) : null;
+  if (!isQuorum(document.voters, (voter) => preVote.yes[voter] === true || voter === arbiter)) return;
+  const term = termOfNextElection(context, document);
+  updateDurableRecord(context, { term, votedFor: selfVoter(context) });
+  state.election = { role: 'candidate', since: now, votes: {}, askedArbiter: false };
+  requestVotes(context, { pre: false, term, round: ++state.sequence });
+}
+
+function becomeCoordinatorIfElected(
+  context: MembershipContext,
+  { votes }: CandidateState,
+  document: ClusterState,
+): void {
+  const { env, state } = context;
+  // Rule E7: this node's own vote is required, and counts only once it is stored.
+  const self = selfVoterKey(context);
+  if (isRecordOnDisk(state)) votes[self] = state.answeredAt;
+  if (votes[self] === undefined) return;
+  if (!isQuorum(document.voters, (voter) => votes[voter] !== undefined)) return;
+  // Rule E8: the previous coordinator's leases end a fixed time after the latest answer to it. All votes count, and not
+  // only a majority, because it is unknown which voters that coordinator relied on.
+  const lastAnsweredAt = Math.max(...Object.values(votes));
+  becomeCoordinator(context, lastAnsweredAt + maxLeaseExpiryMs(env, document));
 }
 
 /**
