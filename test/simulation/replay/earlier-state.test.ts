@@ -1,6 +1,6 @@
 /**
- * Tests recordings from baton 0.1.0 that begin in the middle of a run, each at a moment when a kernel request was still
- * unanswered.
+ * Tests recordings of earlier versions that begin in the middle of a run. Those of 0.1.0 begin while a kernel request is
+ * unanswered, and those of 0.8.0 while the snapshot has a field or an alarm that must be migrated.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { eventsFromActions, RecordingPlayer } from '../../../src/simulation/repl
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
 import type { Input, ProgramRun } from '../../../src/core/input.js';
+import type { NodeState } from '../../../src/core/node.js';
 import { interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 import { migrateRecordedInput } from '../../../src/simulation/replay/earlier-state.js';
@@ -17,9 +18,9 @@ import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const folder = directoryForSuite('earlier');
 
-function unpacked(name: string): string {
+function unpacked(name: string, version = '0.1.0'): string {
   const path = join(folder, `${name}.jsonl`);
-  writeFileSync(path, gunzipSync(readFileSync(new URL(`recorded-by-0.1.0/${name}.jsonl.gz`, import.meta.url))));
+  writeFileSync(path, gunzipSync(readFileSync(new URL(`recorded-by-${version}/${name}.jsonl.gz`, import.meta.url))));
   return path;
 }
 
@@ -125,4 +126,39 @@ it('the recorded times of avoided nodes and NICs become holds', async () => {
   expect(state.packages.failed).toEqual({ 'web@beta': { until: 13, times: 1 } });
   expect(state.jobs['web']!.ban).toEqual({ until: 14, times: 1 });
   expect(state.reachability.packages['web']!.holds).toEqual({ beta: { until: 15, times: 2 } });
+});
+
+it.each<[string, (state: NodeState) => unknown, unknown]>([
+  ['handover', ({ membership }) => membership.election, { released: [expect.stringContaining('web')] }],
+  [
+    'following-mac',
+    ({ takeover }) => takeover.nets['public']!.mac.move?.request.nicConfig.addresses,
+    expect.arrayContaining([expect.objectContaining({ local: '10.77.0.1' })]),
+  ],
+  ['state-not-stored', ({ membership }) => membership, { hasLastWriteFailed: true }],
+  ['ignored-peer', ({ health }) => health.ignoredPeers, [{ cause: 'other-key' }]],
+  ['no-way-out', ({ health }) => health.waysOut['4 254'], { family: 4, table: 254, hasFailed: true }],
+  ['provider-claim', ({ takeover }) => Object.values(takeover.provider!.claims), [{ isFailing: true }]],
+  ['provider-test', ({ takeover }) => Object.values(takeover.provider!.tests!), [{ isFailing: true }]],
+  ['address-conflict', ({ takeover }) => takeover.floating.rivals['10.77.0.100'], { involvesForeignHost: true }],
+])('the 0.8.0 recording "%s" is migrated, and replays without a difference', async (name, select, expected) => {
+  const path = unpacked(name, '0.8.0');
+  const { state } = new RecordingPlayer(await openRecording(path)).machine;
+  expect({ selected: select(state) }).toMatchObject({ selected: expected });
+  expect(JSON.stringify(state)).not.toMatch(/"(?:standing|portfolio|given)":/);
+  const { recordings, violation } = await replayRecordings([path]);
+  expect(recordings[0]!.inputs).toBeGreaterThan(20);
+  expect([recordings[0]!.differs, violation]).toEqual([undefined, undefined]);
+});
+
+it('the alarms of 0.8.0 about a rival coordinator and a failed disk test become fields of the state', async () => {
+  const path = unpacked('state-not-stored', '0.8.0');
+  const [first, ...rest] = readFileSync(path, 'utf8').split('\n');
+  const header = JSON.parse(first!) as { state: NodeState };
+  for (const what of ['dual', 'disk-test-failed'])
+    header.state.membership.alarms[what] = { since: 7, what, about: {}, details: {}, text: what };
+  writeFileSync(path, [JSON.stringify(header), ...rest].join('\n'));
+
+  const { membership } = new RecordingPlayer(await openRecording(path)).machine.state;
+  expect(membership).toMatchObject({ rivalSince: 7, diskTest: { hasFailed: true } });
 });
