@@ -26,26 +26,42 @@ const compiled: Plugin = {
   },
 };
 
-const FILES = testFiles();
+const TEXTS = new Map(testFiles().map((path) => [path, readFileSync(join(ROOT, path), 'utf8')]));
+const FILES = [...TEXTS].map(([path, text]) => ({ path, suite: suiteOf(path, text) }));
 const filesIn = (suite: Suite, except: string[] = []): string[] =>
-  FILES.filter((path) => suiteOf(path) === suite && !except.includes(path));
+  FILES.filter((file) => file.suite === suite && !except.includes(file.path)).map(({ path }) => path);
 const RELEASE_SLOW = filesIn('release').filter((path) => path.endsWith('-slow.test.ts'));
-const matches = (path: string, pattern: RegExp): boolean => pattern.test(readFileSync(join(ROOT, path), 'utf8'));
+const matches = (path: string, pattern: RegExp): boolean => pattern.test(TEXTS.get(path)!);
 
 type Options = NonNullable<TestProjectInlineConfiguration['test']>;
 
+// After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin. A user who has inherited root's PATH cannot
+// search all of it, so a missing program would cause EACCES instead of ENOENT.
+const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`
+  .split(':')
+  .filter((directory) => existsSync(`${directory}/.`))
+  .join(':');
+
+/** Projects do not inherit these options with `extends`, because vitest would evaluate this file again for each project. */
+const COMMON: Options = {
+  testTimeout: 90_000,
+  hookTimeout: 90_000,
+  pool: 'forks',
+  tags: [{ name: RELEASE_TAG }],
+  setupFiles: ['test/seed.ts'],
+};
 /** With extra certificates, each Node process first reads all certificates, and starts much later than on a server. */
-const env = { NODE_EXTRA_CA_CERTS: '' };
-const PARALLEL: Options = { env, maxWorkers: '100%', sequence: { groupOrder: 0 } };
+const env = { PATH, NODE_EXTRA_CA_CERTS: '' };
+const PARALLEL: Options = { ...COMMON, env, maxWorkers: '100%', sequence: { groupOrder: 0 } };
 /** Real daemons have deadlines of milliseconds, so their tests run one at a time, after all the others. */
-const SERIAL: Options = { env, maxWorkers: 1, sequence: { groupOrder: 1 } };
+const SERIAL: Options = { ...COMMON, env, maxWorkers: 1, sequence: { groupOrder: 1 } };
 /**
  * Test files share processes, because V8 needs several seconds in each process to optimize the simulator. The simulator
  * makes many short-lived objects, so a large young generation saves garbage collections.
  */
 const SHARED: Options = { ...PARALLEL, isolate: false, execArgv: ['--min-semi-space-size=32'] };
 /** Slow tests may need the certificates to download. In CI they get only the time that the kernel suite leaves. */
-const SLOW: Options = { ...SHARED, env: {}, testTimeout: 600_000, hookTimeout: 600_000 };
+const SLOW: Options = { ...SHARED, env: { PATH }, testTimeout: 600_000, hookTimeout: 600_000 };
 
 function projects(name: string, files: string[], options: Options): TestProjectInlineConfiguration[] {
   const mocking = files.filter((path) => matches(path, REPLACES_MODULES));
@@ -56,26 +72,12 @@ function projects(name: string, files: string[], options: Options): TestProjectI
     { plugins: [compiled], test: { ...onCompiled, name, include: others } },
     { plugins: [compiled], test: { ...onCompiled, name: `${name}:isolated`, include: isolated, isolate: true } },
     { test: { ...options, name: `${name}:mocking`, include: mocking, isolate: true } },
-  ]
-    .filter(({ test }) => test.include.length > 0)
-    .map((project) => ({ ...project, extends: true }));
+  ].filter(({ test }) => test.include.length > 0);
 }
-
-// After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin. A user who has inherited root's PATH cannot
-// search all of it, so a missing program would cause EACCES instead of ENOENT.
-const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`
-  .split(':')
-  .filter((directory) => existsSync(`${directory}/.`))
-  .join(':');
 
 export default defineConfig({
   test: {
-    env: { PATH },
-    testTimeout: 90_000,
-    hookTimeout: 90_000,
-    pool: 'forks',
     tags: [{ name: RELEASE_TAG }],
-    setupFiles: ['test/seed.ts'],
     projects: [
       ...projects('fast:parallel', filesIn('fast', [FAILOVER]), SHARED),
       ...projects('fast:serial', [FAILOVER], SERIAL),
