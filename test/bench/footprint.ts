@@ -137,7 +137,7 @@ function datagramsOut(pid: number): number {
 }
 
 /** Returns the CPU time of the process's live threads. It is more precise than the ticks in /proc/PID/stat. */
-export function ownCpuMs(pid: number): number {
+function ownCpuMs(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`).map((task) =>
     readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'),
   );

@@ -173,7 +173,7 @@ export function standbyNetwork(cards: 'plain' | 'physical', families: 'ipv4' | '
 }
 
 /** The virtual IP of the only package in `scaleNetwork`. */
-export const SCALE_VIRTUAL_IP = '10.77.0.200';
+const SCALE_VIRTUAL_IP = '10.77.0.200';
 
 /**
  * Builds nodes with two NICs on the public network and one on a private network. The first four nodes may run the

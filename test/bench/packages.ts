@@ -32,7 +32,7 @@ interface PackageFigures {
 }
 
 /** Waits until `count` packages have started on the node. It reads the events, because asking for the status costs CPU. */
-export async function waitUntilPackagesRun(lab: NamespacesLab, node: string, count: number): Promise<number> {
+async function waitUntilPackagesRun(lab: NamespacesLab, node: string, count: number): Promise<number> {
   const lastStart = () => {
     const starts = lab.journal().filter((it) => it.node === node && it.event === 'package' && it.to === 'running');
     return new Set(starts.map((it) => it.package)).size >= count && starts.at(-1);

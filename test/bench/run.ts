@@ -11,7 +11,6 @@ import { UsageError, type Bench } from './bench.js';
 import { bondPortsBench } from './bond-ports.js';
 import { bondSocketsBench } from './bond-sockets.js';
 import { busyHostBench } from './busy-host.js';
-import { configChangeBench } from './change.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
@@ -19,7 +18,6 @@ import { gatewayBench } from './gateway.js';
 import { unitCrashBench } from './unit-crash.js';
 import { dnsBench } from './dns.js';
 import { duelBench } from './duel/bench.js';
-import { idleGrowthBench } from './idle-growth.js';
 import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
@@ -29,22 +27,17 @@ import { gateBench } from './gate-bench.js';
 import { interfaceFailoverBench } from './local-switch.js';
 import { keepalivedImportBench } from './keepalived-import.js';
 import { kubernetesBench } from './kubernetes.js';
-import { macBench } from './mac.js';
 import { activeLabs } from './outage.js';
 import { nfsBench } from './nfs.js';
 import { outagesBench } from './outages-bench.js';
 import { programsBench } from './programs.js';
 import { quorumsBench } from './quorums.js';
-import { scaleBench } from './scale.js';
-import { simulatorBench } from './simulator.js';
 import { takeoverBench } from './takeover-bench.js';
 import { throughputBench } from './throughput.js';
 import { storageBench } from './storage.js';
 import { packagesBench } from './packages.js';
 import { movesBench } from './moves.js';
-import { memoryBench } from './memory.js';
 import { routedBench } from './routed.js';
-import { latencyBench } from './latency.js';
 import { linkHistoryBench } from './link-history.js';
 import { linkMonitorBench } from './link-monitor.js';
 import { linkQualityBench } from './link-quality/bench.js';
@@ -70,23 +63,16 @@ const BENCHES: Record<string, Bench> = {
   routed: routedBench,
   cutover: cutoverBench,
   connections: connectionsBench,
-  change: configChangeBench,
   footprint: footprintBench,
   'busy-host': busyHostBench,
   frames: framesBench,
-  'idle-growth': idleGrowthBench,
   console: webConsoleBench,
   programs: programsBench,
   storage: storageBench,
   nfs: nfsBench,
-  mac: macBench,
   gate: gateBench,
   throughput: throughputBench,
-  latency: latencyBench,
   packages: packagesBench,
-  memory: memoryBench,
-  scale: scaleBench,
-  simulator: simulatorBench,
   'what-if': whatIfBench,
   'keepalived-import': keepalivedImportBench,
 };
