@@ -25,6 +25,7 @@ const COMMITS = {
   '0.5.0': '6e75b0e',
   '0.6.0': 'f65ec97',
   '0.7.0': '90f5ad6',
+  '0.8.0': 'fbbae68',
 };
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
