@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createTempDirectory, removeDirectory } from './kit/directory.js';
 
-export const OTHER_NODE_VERSION = process.versions.node.startsWith('22.') ? '20' : '22';
+/** CI runs on Node 20, so any later version is compared with that one. */
+export const OTHER_NODE_VERSION = process.versions.node.startsWith('20.') ? '22' : '20';
 const ROOT = fileURLToPath(new URL('../', import.meta.url)).replace(/\/dist\/$/, '/');
 const CACHE = join(ROOT, `node_modules/.cache/node-${OTHER_NODE_VERSION}`);
 export const OTHER_NODE_BINARY = join(CACHE, 'node');

@@ -5,7 +5,9 @@ import { DEB_PARTS } from '../deb/parts.js';
 import { suiteOf, testFiles } from '../suites.js';
 import { VM_CASE_NAMES } from '../vm/cases.js';
 import { FLAKY_STEPS, KNOWN_FAILURES } from './exceptions.js';
+import type { StepInputs } from './file-digests.js';
 import type { Step } from './step.js';
+import { isFixedSimulation, readsManual } from './test-code.js';
 
 const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
@@ -23,7 +25,18 @@ const COMPATIBILITY_FILES = [
 ];
 const ALL_RELEASES = 'node-24/all-releases';
 
-/** Runs every test file in full. The first two tiers cover Node 20 and the fixed seed. */
+/** `paths` are the sources of the tests that a step runs. */
+const inputsOf = (...paths: string[]): StepInputs => (paths.some(readsManual) ? 'all' : 'code');
+
+/**
+ * A fixed simulation can differ between two versions of Node only if the simulator does. The golden traces and
+ * determinism-slow.test.ts show that it does not, so one run in CI is enough.
+ */
+function isProvenByCi(path: string): boolean {
+  return suiteOf(path) === 'slow' && isFixedSimulation(path);
+}
+
+/** Runs the test files in full. The first two tiers cover Node 20 and the fixed seed. */
 function vitestSteps(seed: number, pictures: string): Step[] {
   const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures, BATON_RELEASES: 'last' };
   const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
@@ -31,19 +44,20 @@ function vitestSteps(seed: number, pictures: string): Step[] {
     const name = path.slice('test/'.length, -'.test.ts'.length);
     // A guest's clock counts instructions, so a guest only computes, as the slow files do.
     const isBackground = name.endsWith('-slow') || name.startsWith('vm/');
+    const options = { isBackground, inputs: inputsOf(path) };
     // Guests, packages and the gateway's servers contain a copy of Node, which conda-forge's build does not support.
-    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, [...VITEST, path]), isBackground };
-    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]), isBackground };
+    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, [...VITEST, path]), ...options };
+    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]), ...options };
   };
   // The longest files come first, so that no core is idle while the last step runs.
   const others = ['release', 'slow', 'kernel'].flatMap((suite) =>
-    testFiles().filter((path) => suiteOf(path) === suite),
+    testFiles().filter((path) => suiteOf(path) === suite && !isProvenByCi(path)),
   );
   const onAllReleases = step(ALL_RELEASES, [...ON_NODE_24, ...VITEST, ...COMPATIBILITY_FILES]);
   return [
     step('node-24/fast', [...ON_NODE_24, ...VITEST, '--project', 'fast:*']),
     ...others.map(fileStep),
-    { ...onAllReleases, env: { ...env, BATON_RELEASES: 'all' } },
+    { ...onAllReleases, env: { ...env, BATON_RELEASES: 'all' }, inputs: inputsOf(...COMPATIBILITY_FILES) },
   ];
 }
 
@@ -51,6 +65,7 @@ function explorerSteps(seed: number): Step[] {
   const explore = (name: string, ...args: (number | string)[]): Step => ({
     name: `seeds/${name}`,
     command: [...ON_NODE_24, 'node', 'dist/test/tiers/seeds.js', ...args.map(String)],
+    inputs: inputsOf('test/tiers/seeds.ts'),
     isBackground: true,
   });
   return [
@@ -64,11 +79,19 @@ function scenarioSteps(): Step[] {
   return listScenarios()
     .map(loadScenario)
     .filter(({ labs, topology }) => labs.includes('kernel') && lagUnavailableReason(topology) === null)
-    .map(({ name }) => ({ name: `scenario/${name}`, command: [...SCENARIO, 'run', name, '--on', 'kernel'] }));
+    .map(({ name }) => ({
+      name: `scenario/${name}`,
+      command: [...SCENARIO, 'run', name, '--on', 'kernel'],
+      inputs: 'code',
+    }));
 }
 
 function guestStep(name: string): Step {
-  const step = { name: `vm/${name}`, command: ['node', 'dist/test/vm/run.js', name] };
+  const step: Step = {
+    name: `vm/${name}`,
+    command: ['node', 'dist/test/vm/run.js', name],
+    inputs: inputsOf('test/vm/run.ts'),
+  };
   // In full, these two take up to 35 minutes, and their later rounds only repeat the first.
   return ['nfs', 'postgresql'].includes(name) ? { ...step, env: { BATON_REPEAT: '0.35' } } : step;
 }
@@ -81,7 +104,7 @@ function debianSteps(release: string, suite: string, parts: string[]): Step[] {
   }));
 }
 
-/** Without `--all`, each test file runs once, with one step of seeds and the upgrade of the Debian package. */
+/** Without `--all`, the test files run once, with one step of seeds and the upgrade of the Debian package. */
 export function isInDefaultSelection({ name, isVitest }: Step): boolean {
   return (isVitest === true && name !== ALL_RELEASES) || ['seeds/1', 'debian-12/life-cycle'].includes(name);
 }
@@ -95,7 +118,7 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     ...VM_CASE_NAMES.map(guestStep),
     ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),
     ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
-    { name: 'sanitizers', command: ['test/sanitizers.sh'] },
+    { name: 'sanitizers', command: ['test/sanitizers.sh'], inputs: 'code' },
     { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'] },
     { name: 'rolling-reboot', command: ['node', 'dist/test/bench/run.js', ...REBOOT_BENCH] },
     { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },

@@ -13,7 +13,7 @@ const step = (name: string, script: string): Step => ({
 });
 
 async function run(steps: Step[], signal = new AbortController().signal) {
-  const runner = new StepRunner(directory, signal);
+  const runner = new StepRunner({ all: directory, code: directory }, signal);
   await runner.resume(steps, 1, () => {});
   return steps.map((one) => runner.resultOf(one));
 }

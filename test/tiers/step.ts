@@ -5,12 +5,15 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, renameSync, r
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Exception } from './exceptions.js';
+import type { StepInputs } from './file-digests.js';
 import { readTestResults } from './test-results.js';
 
 export interface Step {
   name: string;
   command: string[];
   env?: Record<string, string>;
+  /** The files on which the result depends. The default is `all`. */
+  inputs?: StepInputs;
   /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
   isVitest?: boolean;
   /** Whether the step only computes. Load cannot disturb it, so it runs at idle priority beside the other steps. */
@@ -23,7 +26,7 @@ export interface StepResult {
   format: 1;
   verdict: 'passed' | 'failed' | 'flaky' | 'known failure';
   seconds: number;
-  /** How often the step has run to its end on this commit. */
+  /** How often the step has run to its end on these files. */
   attempts: number;
   /** The failures of all attempts. */
   failures: string[];
@@ -72,17 +75,21 @@ function judge(
 }
 
 export class StepRunner {
-  readonly #directory: string;
+  readonly #directories: Record<StepInputs, string>;
   readonly #interrupted: AbortSignal;
 
-  /** `directory` receives the result and the output of each step. */
-  constructor(directory: string, interrupted: AbortSignal) {
-    this.#directory = directory;
+  /** The result and the output of each step go to the directory of its inputs. */
+  constructor(directories: Record<StepInputs, string>, interrupted: AbortSignal) {
+    this.#directories = directories;
     this.#interrupted = interrupted;
   }
 
-  resultOf({ name }: Step): StepResult | undefined {
-    const path = join(this.#directory, `${name}.result`);
+  #basePathOf({ name, inputs = 'all' }: Step): string {
+    return join(this.#directories[inputs], name);
+  }
+
+  resultOf(step: Step): StepResult | undefined {
+    const path = `${this.#basePathOf(step)}.result`;
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as StepResult) : undefined;
   }
 
@@ -108,7 +115,7 @@ export class StepRunner {
 
   /** Returns null, and stores nothing, if the step was interrupted. */
   async #run(step: Step): Promise<StepResult | null> {
-    const base = join(this.#directory, step.name);
+    const base = this.#basePathOf(step);
     const { attempts: earlierAttempts = 0, failures: earlier = [] } = this.resultOf(step) ?? {};
     const attempts = earlierAttempts + 1;
     const [log, report] = [`${base}.${attempts}.log`, `${base}.json`];

@@ -1,6 +1,6 @@
 /**
- * Checks that a seed produces a byte-identical trace under another major version of Node. test/slow-setup.ts downloads
- * that version before the suite starts. If the download fails, the test is skipped.
+ * Checks that a seed produces a byte-identical trace under another major version of Node. If that version cannot be
+ * downloaded, the test is skipped. The release tier relies on this test when it leaves the fixed simulations to CI.
  *
  * In CI, test/simulation/explorer/exploration-slow.test.ts covers this feature.
  * @module-tag release
@@ -16,8 +16,8 @@ import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
 import { downloadOtherNode, OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
 import { repetitions } from '../../repetitions.js';
 
-/** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=40`. */
-const SEEDS = repetitions(5);
+/** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=10`. */
+const SEEDS = repetitions(20);
 const HOUR_MS = 3_600_000;
 
 const builder = new MutantBuilder();

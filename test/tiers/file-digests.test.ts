@@ -1,0 +1,55 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { directoryForTest } from '../kit/scoped-directory.js';
+import { committedFileDigests } from './file-digests.js';
+import { StepRunner, type Step } from './step.js';
+
+let repository: string;
+let results: string;
+
+function git(...args: string[]) {
+  execFileSync('git', ['-c', 'user.name=Test', '-c', 'user.email=test@example.org', ...args], { cwd: repository });
+}
+
+function write(path: string, text: string) {
+  mkdirSync(dirname(join(repository, path)), { recursive: true });
+  writeFileSync(join(repository, path), text);
+}
+
+/** Commits the work tree, and returns the names of the steps that the release tier then runs. */
+async function stepsAfterCommit() {
+  git('add', '--all');
+  git('commit', '--quiet', '--allow-empty', '--no-gpg-sign', '--message', 'Change');
+  const ran = join(results, 'ran');
+  writeFileSync(ran, '');
+  const step = (name: string): Step => ({ name, command: ['sh', '-c', `echo ${name} >> ${ran}`] });
+  const { all, code } = committedFileDigests(repository);
+  const runner = new StepRunner({ all: join(results, all), code: join(results, code) }, new AbortController().signal);
+  await runner.resume([step('undeclared'), { ...step('code'), inputs: 'code' }], 1, () => {});
+  return readFileSync(ran, 'utf8').split('\n').filter(Boolean);
+}
+
+beforeEach(async () => {
+  repository = directoryForTest('repository');
+  results = directoryForTest('results');
+  git('init', '--quiet');
+  for (const path of ['README.md', 'docs/samples/dns.yaml', 'src/node.ts']) write(path, 'first');
+  await stepsAfterCommit();
+});
+
+const BOTH = ['undeclared', 'code'];
+
+test.each([
+  { what: 'no file', change: () => {}, repeated: [] },
+  { what: 'a page', change: () => write('README.md', 'second'), repeated: ['undeclared'] },
+  { what: 'a picture', change: () => write('docs/pictures/console.png', 'second'), repeated: ['undeclared'] },
+  { what: 'a sample in the manual', change: () => write('docs/samples/dns.yaml', 'second'), repeated: BOTH },
+  { what: 'the source', change: () => write('src/node.ts', 'second'), repeated: BOTH },
+  { what: 'only a name', change: () => git('mv', 'src/node.ts', 'src/nodes.ts'), repeated: BOTH },
+  { what: 'only a mode', change: () => chmodSync(join(repository, 'src/node.ts'), 0o755), repeated: BOTH },
+])('a commit that changes $what repeats the steps $repeated', async ({ change, repeated }) => {
+  change();
+  expect(await stepsAfterCommit()).toEqual(repeated);
+});

@@ -1,0 +1,64 @@
+/**
+ * Derives what a test depends on from its code. Each pattern may match too much, which only repeats a test, and must not
+ * match too little.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../../src/config/version.js';
+import { RELEASE_TAG } from '../suites.js';
+
+const ROOT = fileURLToPath(packageRoot());
+
+const COMMENT_LINE = /^\s*(?:\/\/|\/?\*).*$/gm;
+const TYPE_IMPORT = /^import type [^;]*;/gm;
+/** This matches an import, and also the path of a program that a test starts. */
+const MODULE_PATH = /(?<=['"`/])(?:\.\.?|dist\/(?:test|packaging))\/[\w./-]+\.js(?=['"`])/g;
+
+/** This matches the name of a page, and the ways to list, copy or package the whole tree. */
+const READS_MANUAL = /\.md\b|\bmkdocs\b|\bpictures\/|'docs'|'(?:ls-files|clone|pack)'/;
+/** This file names the manual only as a part of the released commits, which never change. */
+const RELEASES = 'test/release.ts';
+
+const USES_SEED = /\/seed\.js'|'fast-check'/;
+const USES_NODE_LIBRARY = /'node:|\bprocess\.|\bfetch\(/;
+const HAS_RELEASE_TAG = new RegExp(`\\btags\\b|@module-tag\\s+${RELEASE_TAG}`);
+
+const codeCache = new Map<string, string>();
+
+function codeOf(path: string): string {
+  let code = codeCache.get(path);
+  if (code === undefined) {
+    code = readFileSync(join(ROOT, path), 'utf8').replace(COMMENT_LINE, '').replace(TYPE_IMPORT, '');
+    codeCache.set(path, code);
+  }
+  return code;
+}
+
+function sourceOf(reference: string, importer: string): string {
+  const compiled = reference.startsWith('.') ? join(dirname(importer), reference) : reference;
+  return compiled.replace(/^dist\//, '').replace(/\.js$/, '.ts');
+}
+
+/** Returns the file, and the modules of `test` and `packaging` that it uses directly or indirectly. */
+function modulesOf(path: string): string[] {
+  const modules = new Set([path]);
+  for (const module of modules) {
+    for (const reference of codeOf(module).match(MODULE_PATH) ?? []) {
+      const source = sourceOf(reference, module);
+      if (/^(?:test|packaging)\//.test(source) && existsSync(join(ROOT, source))) modules.add(source);
+    }
+  }
+  return [...modules];
+}
+
+/** The product names pages of the manual in its messages, but only tests and packaging read them. */
+export function readsManual(path: string): boolean {
+  return modulesOf(path).some((module) => module !== RELEASES && READS_MANUAL.test(codeOf(module)));
+}
+
+/** Returns whether a test file only computes, and computes the same in the release tier as in CI. */
+export function isFixedSimulation(path: string): boolean {
+  const differences = [USES_SEED, USES_NODE_LIBRARY, HAS_RELEASE_TAG];
+  return modulesOf(path).every((module) => !differences.some((pattern) => pattern.test(codeOf(module))));
+}
