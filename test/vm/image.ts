@@ -159,21 +159,14 @@ export function addBaton(image: Image): void {
   addTests(image, root);
 }
 
-/**
- * Compiled tests import `vitest` and refer to neighboring source files. This maps both to files that exist in the
- * guest.
- */
+/** Compiled tests import `vitest` and start the JavaScript programs beside their sources, so the guest needs both. */
 function addTests(image: Image, root: string): void {
   const guest = join(root, 'test/vm/guest');
   image.file('baton/node_modules/vitest/index.js', join(guest, 'vitest.js'));
   image.text('baton/node_modules/vitest/package.json', '{ "name": "vitest", "type": "module", "main": "index.js" }');
   image.file('baton/tests.js', join(guest, 'tests.js'));
-  image.text('baton/dist/test/drivers/linux/typescript.js', '');
   for (const name of ['datagrams.js', 'relay-traffic.js'])
     image.file(`baton/dist/test/drivers/linux/inside/${name}`, join(root, 'test/drivers/linux/inside', name));
-  for (const folder of ['test/drivers/linux', 'test/drivers/linux/inside'])
-    for (const name of readdirSync(join(root, 'dist', folder)).filter((it) => it.endsWith('.js')))
-      image.link(`baton/dist/${folder}/${name.replace(/\.js$/, '.ts')}`, name);
 }
 
 function addPrograms(image: Image, tools: string): void {

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AgentExitedInput, RunFenceAgentAction } from '../../../drivers/agent/agent-port.js';
 import { AgentRunner } from '../../../drivers/agent/runner.js';
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import { programs, type Programs } from './inside-program.js';
+import { compiledPathOf } from '../../kit/compiled.js';
 
 let made: Programs;
 
@@ -110,11 +110,9 @@ describe.skipIf(process.getuid?.() !== 0)('programs (needs root: only what root 
   });
 
   test('running out of file descriptors makes an agent run fail without crashing the daemon', () => {
-    const [loader, inside] = ['../linux/typescript.js', './inside-no-descriptors.ts'].map((path) =>
-      fileURLToPath(new URL(path, import.meta.url)),
-    );
-    const line = `ulimit -n 100; exec "$0" --import "$1" "$2" "$3"`;
-    const words = [process.execPath, loader!, inside!, made.write('never', 'exit 0')];
+    const inside = compiledPathOf(new URL('./inside-no-descriptors.ts', import.meta.url));
+    const line = `ulimit -n 100; exec "$0" "$1" "$2"`;
+    const words = [process.execPath, inside, made.write('never', 'exit 0')];
     const childOutput = execFileSync('sh', ['-c', line, ...words], { encoding: 'utf8' });
     expect(JSON.parse(childOutput)).toMatchObject({ how: 'refused', text: expect.stringMatching(/EMFILE/) as string });
   });

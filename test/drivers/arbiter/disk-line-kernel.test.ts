@@ -2,16 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import { initializeArbiterDisks } from '../../../drivers/arbiter/disk/preparation.js';
+import { compiledPathOf } from '../../kit/compiled.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { supportsDirectIo } from './direct-io.js';
 import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
-const TYPESCRIPT = fileURLToPath(new URL('../linux/typescript.js', import.meta.url));
-const CASES = fileURLToPath(new URL('./inside-disk-line.ts', import.meta.url));
+const CASES = compiledPathOf(new URL('./inside-disk-line.ts', import.meta.url));
 const hex = (byte: string): string => byte.repeat(32);
 
 describe.skipIf(!supportsDirectIo)("the disk arbiter's I/O process", { timeout: 120_000 }, () => {
@@ -26,9 +25,7 @@ describe.skipIf(!supportsDirectIo)("the disk arbiter's I/O process", { timeout: 
     utimesSync(path, keys.length, keys.length);
   };
   const call = (name: string): ArbiterAnswer[] =>
-    JSON.parse(
-      execFileSync(process.execPath, ['--import', TYPESCRIPT, CASES, name, folder], { encoding: 'utf8' }),
-    ) as ArbiterAnswer[];
+    JSON.parse(execFileSync(process.execPath, [CASES, name, folder], { encoding: 'utf8' })) as ArbiterAnswer[];
 
   it('the disk I/O process responds by the deadline while the disk hangs, and accepts every key used since startup, even after a restart', () => {
     keyFile(hex('01'));

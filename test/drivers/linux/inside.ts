@@ -8,8 +8,8 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { release } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
+import { compiledPathOf } from '../../kit/compiled.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 
 /** Whether the tests run as root with permission to create namespaces. */
@@ -22,7 +22,11 @@ export function isKernelBefore(wantedMajor: number, wantedMinor: number): boolea
   return major < wantedMajor || (major === wantedMajor && minor < wantedMinor);
 }
 
-const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+/** Returns the command that calls an exported function of a module, and sends its result to the parent process. */
+export function commandToCall(module: URL, name: string, ...args: unknown[]): string[] {
+  const caller = compiledPathOf(new URL('inside-call.ts', import.meta.url));
+  return [process.execPath, caller, compiledPathOf(module), name, JSON.stringify(args)];
+}
 
 export class Namespace {
   readonly name: string;
@@ -52,12 +56,10 @@ export class Namespace {
    * process's output.
    */
   call<T>(module: URL, name: string, ...args: unknown[]): Promise<T> {
-    const node = [process.execPath, '--enable-source-maps', '--import', beside('typescript.js')];
-    const child = spawn(
-      'ip',
-      ['netns', 'exec', this.name, ...node, beside('inside-call.ts'), module.href, name, JSON.stringify(args)],
-      { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], serialization: 'json' },
-    );
+    const child = spawn('ip', ['netns', 'exec', this.name, ...commandToCall(module, name, ...args)], {
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      serialization: 'json',
+    });
     let printed = '';
     let value: { is: T } | undefined;
     child.stdout?.on('data', (chunk) => (printed += String(chunk)));

@@ -3,10 +3,8 @@
  * with the test.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { compiledPathOf } from '../../kit/compiled.js';
 import type { Namespace } from './inside.js';
-
-const loader = fileURLToPath(new URL('typescript.js', import.meta.url));
 
 export class NamespaceProcess<In, Out> {
   readonly #child: ChildProcess;
@@ -17,8 +15,7 @@ export class NamespaceProcess<In, Out> {
   #hasExited = false;
 
   constructor(namespace: Pick<Namespace, 'name'>, program: URL, ...args: string[]) {
-    const file = fileURLToPath(program);
-    const node = [process.execPath, ...(file.endsWith('.ts') ? ['--import', loader] : []), file, ...args];
+    const node = [process.execPath, compiledPathOf(program), ...args];
     this.#child = spawn('ip', ['netns', 'exec', namespace.name, ...node], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       serialization: 'json',

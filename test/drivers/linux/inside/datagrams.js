@@ -1,6 +1,5 @@
 /**
- * `datagrams.js ROLE ARGUMENT` is a UDP client or server that the parent controls by IPC messages. It is plain
- * JavaScript so that it starts quickly.
+ * `datagrams.js ROLE ARGUMENT` is a UDP client or server that the parent controls by IPC messages.
  *
  *   echo ["10.0.0.1", ...]  replies to each datagram from the address at which it arrived
  *   pour ["10.0.0.1", ...]  replies to the first datagram with an endless stream, one per millisecond

@@ -26,7 +26,7 @@ export class NetlinkWorkerBench {
   constructor(nics: string[], peers: string[] = [], runDir = createTempDirectory('netlink')) {
     this.runDir = runDir;
     const { port1, port2 } = new MessageChannel();
-    const program = new URL('../../../../drivers/linux/host-network/netlink-worker.ts', import.meta.url);
+    const program = new URL('../../../../drivers/linux/host-network/netlink-worker.js', import.meta.url);
     this.worker = new Worker(program, { workerData: port2, transferList: [port2] });
     this.port = port1;
     port1.postMessage({ nics, peers, settings: [...OBSERVED_SYSCTLS], runDir } satisfies NetlinkWorkerConfig);

@@ -539,15 +539,8 @@ export async function dieWithin(runDir: string) {
 export async function killed() {
   buildNics();
   const runDir = createTempDirectory('netlink');
-  const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
-  const args = [
-    '--import',
-    here('../typescript.js'),
-    here('../inside-call.ts'),
-    import.meta.url,
-    'dieWithin',
-    JSON.stringify([runDir]),
-  ];
+  const caller = fileURLToPath(new URL('../inside-call.js', import.meta.url));
+  const args = [caller, import.meta.url, 'dieWithin', JSON.stringify([runDir])];
   let signal: unknown;
   let there = ADDRESSES;
   // If both threads of the child share a processor, the change can finish before the kill. Such a run does not set up

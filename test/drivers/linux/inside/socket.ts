@@ -154,7 +154,7 @@ function drained(socket: NativeSocket): number {
  * sockets remain.
  */
 export async function threads(count: number) {
-  const url = new URL('./socket-thread.ts', import.meta.url);
+  const url = new URL('./socket-thread.js', import.meta.url);
   const ends = await Promise.all(
     Array.from({ length: count }, (_, i) => {
       const worker = new Worker(url, { workerData: i % 3 === 0 ? 'exit' : 'stay' });

@@ -7,7 +7,6 @@ import { describe, expect, test } from 'vitest';
 import { asRoot } from '../inside.js';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
-const loader = fileURLToPath(new URL('../typescript.js', import.meta.url));
 
 const WITHOUT_NICE = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
 
@@ -15,7 +14,7 @@ describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
   test('a spinning event loop is made to sleep regularly', () => {
     const said = inProcess(`
       import { setImmediate } from 'node:timers/promises';
-      import { pauseWhenSpinning } from './drivers/linux/native/syscalls.js';
+      import { pauseWhenSpinning } from './dist/drivers/linux/native/syscalls.js';
       pauseWhenSpinning();
       const before = process.resourceUsage().voluntaryContextSwitches;
       for (let turn = 0; turn < 64 * 300; turn++) await setImmediate();
@@ -28,7 +27,7 @@ describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
       import { readdirSync } from 'node:fs';
       import { getPriority } from 'node:os';
       import { readFile } from 'node:fs/promises';
-      import { raiseProcessPriority } from './drivers/linux/runtime/priority.js';
+      import { raiseProcessPriority } from './dist/drivers/linux/runtime/priority.js';
       await readFile('/proc/self/stat');
       raiseProcessPriority();
       console.log(JSON.stringify(readdirSync('/proc/self/task').map((task) => getPriority(Number(task)))));`);
@@ -47,7 +46,7 @@ describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
       const said = inProcess(
         `
       import { readFileSync } from 'node:fs';
-      import { canUseRealTimeScheduling } from './drivers/linux/runtime/priority.js';
+      import { canUseRealTimeScheduling } from './dist/drivers/linux/runtime/priority.js';
       const may = canUseRealTimeScheduling();
       const policy = Number(readFileSync('/proc/self/stat', 'latin1').split(') ')[1].split(' ')[38]);
       console.log(JSON.stringify([may, policy]));`,
@@ -59,7 +58,7 @@ describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
 });
 
 function inProcess(program: string, as: readonly string[] = []): string {
-  const node = ['--import', loader, '--input-type=module', '-e', program];
+  const node = ['--input-type=module', '-e', program];
   const [first, ...words] = [...as, process.execPath, ...node];
   const { stdout, stderr } = spawnSync(first!, words, { cwd: root, encoding: 'utf8' });
   expect(stderr).toBe('');

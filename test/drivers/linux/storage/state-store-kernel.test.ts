@@ -1,7 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeNewSlotFile, SECTOR_BYTES } from '../../../../drivers/linux/storage/state-slots.js';
@@ -14,7 +13,7 @@ import { isProgramInPath } from '../../../../drivers/program.js';
 import { TEST_WRITE_ID } from '../../../../src/core/membership/peers/disk-test.js';
 import { removeDirectory } from '../../../kit/directory.js';
 import { directoryForSuite } from '../../../kit/scoped-directory.js';
-import { asRoot } from '../inside.js';
+import { asRoot, commandToCall } from '../inside.js';
 
 const root = directoryForSuite('state');
 
@@ -291,9 +290,7 @@ describe.skipIf(!asRoot)('the durable state record on a dedicated file system (n
    */
   const traced = (inject?: string): string[] => {
     const log = join(folder, '..', `strace-${made}`);
-    const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-    const node = [process.execPath, '--import', beside('../typescript.js'), beside('../inside-call.ts')];
-    const call = [new URL('../inside/state-store.ts', import.meta.url).href, 'storeTwo', JSON.stringify([folder])];
+    const call = commandToCall(new URL('../inside/state-store.ts', import.meta.url), 'storeTwo', folder);
     const trace = [
       '-e',
       'trace=openat,write,pwrite64,fsync,fdatasync,rename',
@@ -301,7 +298,7 @@ describe.skipIf(!asRoot)('the durable state record on a dedicated file system (n
     ];
     // The thread pool is limited to one thread, because strace counts calls per thread.
     const env = { ...process.env, UV_THREADPOOL_SIZE: '1' };
-    spawnSync('strace', ['-f', '-qq', '-y', '-o', log, ...trace, ...node, ...call], { env });
+    spawnSync('strace', ['-f', '-qq', '-y', '-o', log, ...trace, ...call], { env });
     const lines = readFileSync(log, 'utf8').split('\n');
     return lines.filter((line) => line.includes(folder)).flatMap((line) => /^\d+ +(\w+)\(/.exec(line)?.slice(1) ?? []);
   };
