@@ -2,7 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
-import { FAILOVER, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles, type Suite } from './test/suites.js';
+import { simulatorFlags } from './test/other-node.js';
+import { FAILOVER, isSimulation, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles, type Suite } from './test/suites.js';
 
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
@@ -30,6 +31,7 @@ const TEXTS = new Map(testFiles().map((path) => [path, readFileSync(join(ROOT, p
 const FILES = [...TEXTS].map(([path, text]) => ({ path, suite: suiteOf(path, text) }));
 const filesIn = (suite: Suite, except: string[] = []): string[] =>
   FILES.filter((file) => file.suite === suite && !except.includes(file.path)).map(({ path }) => path);
+const SIMULATIONS = filesIn('slow').filter((path) => isSimulation(path, TEXTS.get(path)!));
 const RELEASE_SLOW = filesIn('release').filter((path) => path.endsWith('-slow.test.ts'));
 const matches = (path: string, pattern: RegExp): boolean => pattern.test(TEXTS.get(path)!);
 
@@ -50,18 +52,26 @@ const COMMON: Options = {
   tags: [{ name: RELEASE_TAG }],
   setupFiles: ['test/seed.ts'],
 };
-/** With extra certificates, each Node process first reads all certificates, and starts much later than on a server. */
-const env = { PATH, NODE_EXTRA_CA_CERTS: '' };
-const PARALLEL: Options = { ...COMMON, env, maxWorkers: '100%', sequence: { groupOrder: 0 } };
-/** Real daemons have deadlines of milliseconds, so their tests run one at a time, after all the others. */
-const SERIAL: Options = { ...COMMON, env, maxWorkers: 1, sequence: { groupOrder: 1 } };
 /**
- * Test files share processes, because V8 needs several seconds in each process to optimize the simulator. The simulator
- * makes many short-lived objects, so a large young generation saves garbage collections.
+ * With extra certificates, each Node process first reads all certificates, and starts much later than on a server. Only
+ * the tests that download something pass them on.
  */
-const SHARED: Options = { ...PARALLEL, isolate: false, execArgv: ['--min-semi-space-size=32'] };
-/** Slow tests may need the certificates to download. In CI they get only the time that the kernel suite leaves. */
-const SLOW: Options = { ...SHARED, env: { PATH }, testTimeout: 600_000, hookTimeout: 600_000 };
+const env = { PATH, NODE_EXTRA_CA_CERTS: '', BATON_DOWNLOAD_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
+/** Kernel tests spend much of their time waiting, so there are more workers than cores. */
+const WAITING: Options = { ...COMMON, env, maxWorkers: '150%', sequence: { groupOrder: 1 } };
+/** Real daemons have deadlines of milliseconds, so their tests run one at a time, after all the others. */
+const SERIAL: Options = { ...COMMON, env, maxWorkers: 1, sequence: { groupOrder: 2 } };
+/** Test files share processes, because V8 needs several seconds in each process to optimize the simulator. */
+const SHARED: Options = {
+  ...COMMON,
+  env,
+  maxWorkers: '100%',
+  sequence: { groupOrder: 0 },
+  isolate: false,
+  execArgv: simulatorFlags(),
+};
+/** In CI, the slow tests get only the time that the kernel suite leaves. */
+const SLOW: Options = { ...SHARED, testTimeout: 600_000, hookTimeout: 600_000 };
 
 function projects(name: string, files: string[], options: Options): TestProjectInlineConfiguration[] {
   const mocking = files.filter((path) => matches(path, REPLACES_MODULES));
@@ -81,9 +91,10 @@ export default defineConfig({
     projects: [
       ...projects('fast:parallel', filesIn('fast', [FAILOVER]), SHARED),
       ...projects('fast:serial', [FAILOVER], SERIAL),
-      ...projects('kernel:parallel', KERNEL_PARALLEL, PARALLEL),
+      ...projects('kernel:parallel', KERNEL_PARALLEL, WAITING),
       ...projects('kernel:serial', filesIn('kernel', KERNEL_PARALLEL), SERIAL),
-      ...projects('slow:parallel', filesIn('slow'), SLOW),
+      ...projects('slow:host', filesIn('slow', SIMULATIONS), SLOW),
+      ...projects('slow:simulation', SIMULATIONS, SLOW),
       ...projects('guest', filesIn('guest'), SERIAL),
       ...projects('release:slow', RELEASE_SLOW, SLOW),
       ...projects('release:kernel', filesIn('release', RELEASE_SLOW), SERIAL),

@@ -27,42 +27,81 @@ const RELEASE_MODULE = new RegExp(`(?://|\\*)\\s*@module-tag\\s+${RELEASE_TAG}\\
 /** These kernel tests tolerate a busy machine, so they run in parallel. The others depend on real time, and run one at a time. */
 export const KERNEL_PARALLEL = [
   'test/cli/bad-input-kernel.test.ts',
+  'test/cli/commands-kernel.test.ts',
   'test/cli/current-user-kernel.test.ts',
   'test/cli/cutover/routes-kernel.test.ts',
   'test/cli/doctor/firewall-kernel.test.ts',
   'test/cli/doctor/peer-probe-kernel.test.ts',
   'test/cli/setup/commands-kernel.test.ts',
+  'test/cli/setup/gateway-kernel.test.ts',
+  'test/cli/setup/host-advice-kernel.test.ts',
+  'test/cli/setup/init-kernel.test.ts',
+  'test/cli/setup/join-running-kernel.test.ts',
+  'test/cli/setup/removal-kernel.test.ts',
   'test/cli/setup/sudo-kernel.test.ts',
+  'test/client/shop-kernel.test.ts',
+  'test/companion/console/page-kernel.test.ts',
   'test/companion/console/privileges-kernel.test.ts',
   'test/companion/console/router-kernel.test.ts',
+  'test/companion/metrics/cluster-kernel.test.ts',
   'test/companion/metrics/rules-kernel.test.ts',
+  'test/companion/notify/receivers-kernel.test.ts',
   'test/companion/notify/tls-kernel.test.ts',
+  'test/config/host-commands-kernel.test.ts',
   'test/config/portable-yaml-kernel.test.ts',
   'test/core/wire/tshark-kernel.test.ts',
+  'test/daemon/command-rights-kernel.test.ts',
+  'test/daemon/control/roles-kernel.test.ts',
   'test/daemon/reachability-kernel.test.ts',
+  'test/daemon/reload-kernel.test.ts',
   'test/daemon/startup/state-lock-kernel.test.ts',
+  'test/daemon/startup/unapplied-file-kernel.test.ts',
+  'test/daemon/unit-kernel.test.ts',
+  'test/daemon/unprivileged-kernel.test.ts',
   'test/docs/site-kernel.test.ts',
   'test/drivers/agent/dns-check-kernel.test.ts',
   'test/drivers/agent/fence-agents-kernel.test.ts',
+  'test/drivers/arbiter/etcd-kernel.test.ts',
+  'test/drivers/linux/gate-packets-kernel.test.ts',
   'test/drivers/linux/netlink/nftables-kernel.test.ts',
   'test/drivers/linux/netlink/rtnetlink-kernel.test.ts',
   'test/drivers/linux/netlink/sock-diag-kernel.test.ts',
+  'test/drivers/linux/storage/state-store-kernel.test.ts',
+  'test/drivers/provider/commands-kernel.test.ts',
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',
   'test/host/network/gate-readiness-kernel.test.ts',
   'test/host/network/mac-readiness-kernel.test.ts',
   'test/host/programs/ocf-readiness-kernel.test.ts',
+  'test/network/host-configuration-kernel.test.ts',
   'test/packaging/man-pages-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',
   'test/packaging/rpm-kernel.test.ts',
+  'test/recipes/gateway/recipe-kernel.test.ts',
+  'test/recipes/kubernetes-kernel.test.ts',
+  'test/recipes/patroni-kernel.test.ts',
+  'test/render/diagnosis/advice-kernel.test.ts',
+  'test/routed/routed-kernel.test.ts',
+  'test/simulation/pages/browser-kernel.test.ts',
 ];
 
+const textOf = (path: string): string => readFileSync(new URL(path, packageRoot()), 'utf8');
+
 /** Returns the suite of a test file. `path` is relative to the root of the repository. */
-export function suiteOf(path: string, text: string = readFileSync(new URL(path, packageRoot()), 'utf8')): Suite {
+export function suiteOf(path: string, text: string = textOf(path)): Suite {
   if (RELEASE_MODULE.test(text)) return 'release';
   if (path === GUEST) return 'guest';
   if (path.endsWith('-kernel.test.ts')) return 'kernel';
   return path.endsWith('-slow.test.ts') ? 'slow' : 'fast';
+}
+
+/** The golden traces show that the simulator computes the same on every Node, so they must run on the host's. */
+const GOLDEN_TRACES = 'test/simulation/golden-slow.test.ts';
+const USES_HOST = /'node:(?:child_process|dns|events|http|net)\b/;
+
+/** Returns whether a file of the slow suite only computes. `.ci/run` runs such a file on the fastest Node. */
+export function isSimulation(path: string, text: string = textOf(path)): boolean {
+  return path !== GOLDEN_TRACES && !USES_HOST.test(text);
 }
 
 export function testFiles(): string[] {

@@ -30,7 +30,11 @@ async function npm(context: TestContext, cwd: string, ...args: string[]): Promis
   const env = { ...process.env, NODE_ENV: '' };
   for (const [name, value] of Object.entries(settings)) Object.assign(env, { [`npm_config_${name}`]: value });
   try {
-    await run('npm', args, { cwd, env, maxBuffer: 1 << 26 });
+    await run('npm', args, {
+      cwd,
+      env: { ...env, NODE_EXTRA_CA_CERTS: process.env['BATON_DOWNLOAD_CA_CERTS'] },
+      maxBuffer: 1 << 26,
+    });
   } catch (error) {
     const { stderr, message } = error as Error & { stderr?: string };
     const unreachable = /\b(?:ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|E?TIMEDOUT|ENETUNREACH|ENOTCACHED)\b/.exec(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import type { SeedResultLine, ExplorerRequest } from './subject.js';
-import { fastestNodeBinary } from '../other-node.js';
+import { fastestNodeCommand } from '../other-node.js';
 
 export interface ExplorerProcessOptions {
   /** The bundled source, as returned by `MutantBuilder.build`. */
@@ -37,7 +37,8 @@ export async function runExplorerProcess(options: ExplorerProcessOptions): Promi
 function runIn(file: string, options: ExplorerProcessOptions): Promise<ExplorerProcessResult> {
   const { order, withinMs, onSeed, signal } = options;
   return new Promise((done, failed) => {
-    const child = spawn(fastestNodeBinary(), [file, JSON.stringify(order)], {
+    const [node, ...flags] = fastestNodeCommand();
+    const child = spawn(node, [...flags, file, JSON.stringify(order)], {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: withinMs,
       signal,

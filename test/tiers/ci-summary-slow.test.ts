@@ -30,5 +30,7 @@ test('CI fails for an unlisted skip and a failed step, and leaves tagged tests t
   expect(stdout).toMatch(/ci: failed: .*needs a tool\nThe test was skipped/);
   expect(stdout).toMatch(/ci: failed: lint \(exit code 1\)\nunused variable\n2 passed, 2 failed, 1 skipped\n$/);
   expect(status).toBe(1);
-  expect(readTestResults(join(directory, 'suite.json'), 'release').failures.join()).toContain('takes long');
+  expect(readTestResults(join(directory, 'suite.json'), 'all').failures.join()).toContain('takes long');
+  const tagged = readTestResults(join(directory, 'suite.json'), 'tagged');
+  expect(tagged.failures).toEqual([expect.stringContaining('takes long')]);
 });

@@ -14,7 +14,7 @@ const printTime = (seconds: number, what: string): void => console.log(`${second
 function resultsOf(name: string, exitCode: number): TestResults {
   const report = join(directory, `${name}.json`);
   const results: TestResults = existsSync(report)
-    ? readTestResults(report, 'ci')
+    ? readTestResults(report, 'untagged')
     : { passed: exitCode === 0 ? 1 : 0, failures: [], skips: [], files: [] };
   // A suite can fail without a failed test, after a timeout or an unhandled error.
   if (exitCode !== 0 && results.failures.length === 0)

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { suiteOf, testFiles } from '../suites.js';
 import { isInDefaultSelection, releaseSteps } from './release-steps.js';
@@ -12,18 +13,32 @@ test('the default selection runs each kernel file and each release file once, an
   expect(others.map(({ name }) => name)).toEqual(['seeds/1', 'debian-12/life-cycle']);
 });
 
+function testsRunIn(path: string) {
+  const step = selected.find(({ command }) => command.includes(path));
+  if (step === undefined) return 'no';
+  return step.command.includes('--tagsFilter') ? 'the tagged' : 'all';
+}
+
 test.each([
-  { file: 'core/health/heartbeats/peer', isRepeated: false, why: 'it is a fixed simulation' },
-  { file: 'core/health/monitor', isRepeated: true, why: 'it has tests with the release tag' },
-  { file: 'core/membership/seeds', isRepeated: true, why: 'it uses the seed' },
-  { file: 'core/placement/placement.property', isRepeated: true, why: 'fast-check uses the seed' },
-  { file: 'cli/help', isRepeated: true, why: 'it starts processes' },
-  { file: 'simulation/golden', isRepeated: true, why: 'it shows that the simulator is the same' },
-  { file: 'simulation/explorer/determinism', isRepeated: true, why: 'it shows that the explorer is the same' },
-])('whether the release tier runs $file is $isRepeated, because $why', ({ file, isRepeated }) => {
+  { file: 'core/health/heartbeats/peer', tests: 'no', why: 'it is a simulation without a seed' },
+  { file: 'core/health/monitor', tests: 'the tagged', why: 'its other tests are simulations without a seed' },
+  { file: 'simulation/scenarios', tests: 'the tagged', why: 'it computes the tags of its simulations' },
+  { file: 'core/membership/seeds', tests: 'all', why: 'it uses the seed' },
+  { file: 'core/placement/placement.property', tests: 'all', why: 'fast-check uses the seed' },
+  { file: 'cli/help', tests: 'all', why: 'it starts processes' },
+  { file: 'simulation/golden', tests: 'all', why: 'it shows that the simulator is the same on each Node' },
+  { file: 'simulation/explorer/determinism', tests: 'all', why: 'it shows that the explorer is the same on each Node' },
+])('the release tier runs $tests tests of $file, because $why', ({ file, tests }) => {
   const path = `test/${file}-slow.test.ts`;
   expect(testFiles()).toContain(path);
-  expect(files.includes(path)).toBe(isRepeated);
+  expect(testsRunIn(path)).toBe(tests);
+});
+
+test('every file that names the release tag has a step', () => {
+  const namesTag = (path: string) => /\btags\b.*(?:'release'|RELEASE_TAG)/.test(readFileSync(path, 'utf8'));
+  const tagged = testFiles().filter((path) => suiteOf(path) === 'slow' && namesTag(path));
+  expect(tagged).not.toEqual([]);
+  expect(tagged.filter((path) => !files.includes(path))).toEqual([]);
 });
 
 test.each([

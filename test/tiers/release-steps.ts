@@ -2,12 +2,13 @@
 import { lagUnavailableReason } from '../../drivers/namespaces/lag.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 import { DEB_PARTS } from '../deb/parts.js';
-import { suiteOf, testFiles } from '../suites.js';
+import { simulatorFlags } from '../other-node.js';
+import { isSimulation, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles } from '../suites.js';
 import { VM_CASE_NAMES } from '../vm/cases.js';
 import { FLAKY_STEPS, KNOWN_FAILURES } from './exceptions.js';
 import type { StepInputs } from './file-digests.js';
-import type { Step } from './step.js';
-import { isFixedSimulation, readsManual } from './test-code.js';
+import type { Lane, Step } from './step.js';
+import { hasReleaseTags, readsManual, usesSeed } from './test-code.js';
 
 const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
@@ -29,29 +30,37 @@ const ALL_RELEASES = 'node-24/all-releases';
 const inputsOf = (...paths: string[]): StepInputs => (paths.some(readsManual) ? 'all' : 'code');
 
 /**
- * A fixed simulation can differ between two versions of Node only if the simulator does. The golden traces and
- * determinism-slow.test.ts show that it does not, so one run in CI is enough.
+ * Returns which tests of a file the release tier runs. A simulation without a seed has the same result as in CI, on any
+ * Node, as the golden traces and determinism-slow.test.ts show.
  */
-function isProvenByCi(path: string): boolean {
-  return suiteOf(path) === 'slow' && isFixedSimulation(path);
+function selectionIn(path: string): 'all' | 'tagged' | 'none' {
+  if (suiteOf(path) !== 'slow' || !isSimulation(path) || usesSeed(path)) return 'all';
+  return hasReleaseTags(path) ? 'tagged' : 'none';
 }
 
-/** Runs the test files in full. The first two tiers cover Node 20 and the fixed seed. */
+function laneOf(path: string): Lane {
+  // A guest's clock counts instructions, so a guest only computes, as the slow files do.
+  if (path.endsWith('-slow.test.ts') || path.startsWith('test/vm/')) return 'background';
+  // A test with the release tag may have a deadline, although the other tests of its file have none.
+  return KERNEL_PARALLEL.includes(path) && !hasReleaseTags(path) ? 'parallel' : 'serial';
+}
+
+/** The first two tiers cover Node 20 and the fixed seed. */
 function vitestSteps(seed: number, pictures: string): Step[] {
   const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures, BATON_RELEASES: 'last' };
   const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
   const fileStep = (path: string): Step => {
     const name = path.slice('test/'.length, -'.test.ts'.length);
-    // A guest's clock counts instructions, so a guest only computes, as the slow files do.
-    const isBackground = name.endsWith('-slow') || name.startsWith('vm/');
-    const options = { isBackground, inputs: inputsOf(path) };
+    const isTaggedOnly = selectionIn(path) === 'tagged';
+    const command = [...VITEST, path, ...(isTaggedOnly ? ['--tagsFilter', RELEASE_TAG] : [])];
+    const options = { lane: laneOf(path), inputs: inputsOf(path), isTaggedOnly };
     // Guests, packages and the gateway's servers contain a copy of Node, which conda-forge's build does not support.
-    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, [...VITEST, path]), ...options };
-    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...VITEST, path]), ...options };
+    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, command), ...options };
+    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...command]), ...options };
   };
   // The longest files come first, so that no core is idle while the last step runs.
   const others = ['release', 'slow', 'kernel'].flatMap((suite) =>
-    testFiles().filter((path) => suiteOf(path) === suite && !isProvenByCi(path)),
+    testFiles().filter((path) => suiteOf(path) === suite && selectionIn(path) !== 'none'),
   );
   const onAllReleases = step(ALL_RELEASES, [...ON_NODE_24, ...VITEST, ...COMPATIBILITY_FILES]);
   return [
@@ -64,9 +73,9 @@ function vitestSteps(seed: number, pictures: string): Step[] {
 function explorerSteps(seed: number): Step[] {
   const explore = (name: string, ...args: (number | string)[]): Step => ({
     name: `seeds/${name}`,
-    command: [...ON_NODE_24, 'node', 'dist/test/tiers/seeds.js', ...args.map(String)],
+    command: [...ON_NODE_24, 'node', ...simulatorFlags(24), 'dist/test/tiers/seeds.js', ...args.map(String)],
     inputs: inputsOf('test/tiers/seeds.ts'),
-    isBackground: true,
+    lane: 'background',
   });
   return [
     ...Array.from({ length: SEED_STEPS }, (_, i) => explore(String(i + 1), seed + i * SEEDS_PER_STEP, SEEDS_PER_STEP)),

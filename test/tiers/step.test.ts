@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';
@@ -64,12 +65,23 @@ test.each([
   expect(await run(steps)).toMatchObject([{ verdict }]);
 });
 
+const meet = (own: string, other: string) =>
+  `chrt --pid $$ > ${own}; timeout 60 sh -c 'until [ -e ${other} ]; do sleep 0.01; done'`;
+
+test('parallel steps run beside each other, and end before a serial step begins', async () => {
+  const partner = availableParallelism() > 1 ? 'c.policy' : 'b.policy';
+  const results = await run([
+    step('a', 'test -e b.done && test -e c.done'),
+    { ...step('b', `${meet('b.policy', partner)} && : > b.done`), lane: 'parallel' },
+    { ...step('c', `${meet('c.policy', 'b.policy')} && : > c.done`), lane: 'parallel' },
+  ]);
+  expect(results.map((result) => result?.verdict)).toEqual(['passed', 'passed', 'passed']);
+});
+
 test('a background step runs beside the others, at idle priority', async () => {
-  const meet = (own: string, other: string) =>
-    `chrt --pid $$ > ${own}; timeout 60 sh -c 'until [ -e ${other} ]; do sleep 0.01; done'`;
   const results = await run([
     step('a', meet('a.policy', 'b.policy')),
-    { ...step('b', meet('b.policy', 'a.policy')), isBackground: true },
+    { ...step('b', meet('b.policy', 'a.policy')), lane: 'background' },
   ]);
   expect(results).toMatchObject([{ verdict: 'passed' }, { verdict: 'passed' }]);
   expect(readFileSync(join(directory, 'b.policy'), 'utf8')).toContain('SCHED_IDLE');

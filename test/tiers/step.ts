@@ -8,6 +8,13 @@ import type { Exception } from './exceptions.js';
 import type { StepInputs } from './file-digests.js';
 import { readTestResults } from './test-results.js';
 
+/**
+ * - `serial`: the step has deadlines, so only background steps run beside it.
+ * - `parallel`: the step tolerates load. These steps run side by side, before the serial ones.
+ * - `background`: the step only computes, so it runs at idle priority beside the others.
+ */
+export type Lane = 'serial' | 'parallel' | 'background';
+
 export interface Step {
   name: string;
   command: string[];
@@ -16,8 +23,10 @@ export interface Step {
   inputs?: StepInputs;
   /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
   isVitest?: boolean;
-  /** Whether the step only computes. Load cannot disturb it, so it runs at idle priority beside the other steps. */
-  isBackground?: boolean;
+  /** Whether vitest runs only the tests with the release tag. */
+  isTaggedOnly?: boolean;
+  /** The default is `serial`. */
+  lane?: Lane;
   knownFailure?: Exception | undefined;
   flaky?: Exception | undefined;
 }
@@ -37,9 +46,9 @@ export interface StepResult {
 const TIME_LIMIT = ['--signal=INT', '--kill-after=60', '90m'];
 const IDLE_PRIORITY = ['chrt', '--idle', '0'];
 
-async function execute({ command, env, isBackground }: Step, log: string, interrupted?: AbortSignal): Promise<boolean> {
+async function execute({ command, env, lane }: Step, log: string, interrupted?: AbortSignal): Promise<boolean> {
   const output = openSync(log, 'w');
-  const child = spawn('timeout', [...TIME_LIMIT, ...(isBackground ? IDLE_PRIORITY : []), ...command], {
+  const child = spawn('timeout', [...TIME_LIMIT, ...(lane === 'background' ? IDLE_PRIORITY : []), ...command], {
     env: { ...process.env, NO_COLOR: '1', ...env },
     stdio: ['ignore', output, output],
   });
@@ -93,7 +102,7 @@ export class StepRunner {
     return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as StepResult) : undefined;
   }
 
-  /** Runs the steps that have no result yet or have failed: `jobs` at a time, and one background step for each core. */
+  /** Runs the steps that have no result yet or have failed: `jobs` serial steps at a time, and in the other lanes one for each core. */
   async resume(steps: readonly Step[], jobs: number, print: (line: string) => void): Promise<void> {
     const waiting = steps.filter((step) => (this.resultOf(step)?.verdict ?? 'failed') === 'failed');
     let started = steps.length - waiting.length;
@@ -105,12 +114,15 @@ export class StepRunner {
         if (result) print(`${result.verdict}: ${step.name} (${result.seconds} s)`);
       }
     };
-    const foreground = waiting.filter(({ isBackground }) => !isBackground);
-    const background = waiting.filter(({ isBackground }) => isBackground);
-    await Promise.all([
-      ...Array.from({ length: jobs }, () => work(foreground)),
-      ...Array.from({ length: availableParallelism() }, () => work(background)),
-    ]);
+    const runLane = async (lane: Lane, workers: number): Promise<void> => {
+      const queue = waiting.filter((step) => (step.lane ?? 'serial') === lane);
+      await Promise.all(Array.from({ length: workers }, () => work(queue)));
+    };
+    const runForeground = async (): Promise<void> => {
+      await runLane('parallel', availableParallelism());
+      await runLane('serial', jobs);
+    };
+    await Promise.all([runForeground(), runLane('background', availableParallelism())]);
   }
 
   /** Returns null, and stores nothing, if the step was interrupted. */
@@ -128,7 +140,7 @@ export class StepRunner {
     const hasSucceeded = await execute({ ...step, command: [...step.command, ...reporters] }, log, interrupted);
     if (interrupted?.aborted) return null;
 
-    const failures = existsSync(report) ? readTestResults(report, 'release').failures : [];
+    const failures = existsSync(report) ? readTestResults(report, step.isTaggedOnly ? 'tagged' : 'all').failures : [];
     if (!hasSucceeded && failures.length === 0)
       failures.push(readFileSync(log, 'utf8').split('\n').slice(-20).join('\n'));
     const seconds = Math.round((performance.now() - begun) / 1000);

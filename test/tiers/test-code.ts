@@ -6,7 +6,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
-import { RELEASE_TAG } from '../suites.js';
 
 const ROOT = fileURLToPath(packageRoot());
 
@@ -21,8 +20,7 @@ const READS_MANUAL = /\.md\b|\bmkdocs\b|\bpictures\/|'docs'|'(?:ls-files|clone|p
 const RELEASES = 'test/release.ts';
 
 const USES_SEED = /\/seed\.js'|'fast-check'/;
-const USES_NODE_LIBRARY = /'node:|\bprocess\.|\bfetch\(/;
-const HAS_RELEASE_TAG = new RegExp(`\\btags\\b|@module-tag\\s+${RELEASE_TAG}`);
+const HAS_TAGS = /\btags\b/;
 
 const codeCache = new Map<string, string>();
 
@@ -57,8 +55,10 @@ export function readsManual(path: string): boolean {
   return modulesOf(path).some((module) => module !== RELEASES && READS_MANUAL.test(codeOf(module)));
 }
 
-/** Returns whether a test file only computes, and computes the same in the release tier as in CI. */
-export function isFixedSimulation(path: string): boolean {
-  const differences = [USES_SEED, USES_NODE_LIBRARY, HAS_RELEASE_TAG];
-  return modulesOf(path).every((module) => !differences.some((pattern) => pattern.test(codeOf(module))));
+export function usesSeed(path: string): boolean {
+  return modulesOf(path).some((module) => USES_SEED.test(codeOf(module)));
+}
+
+export function hasReleaseTags(path: string): boolean {
+  return modulesOf(path).some((module) => HAS_TAGS.test(codeOf(module)));
 }

@@ -17,7 +17,14 @@ export interface TestResults {
 const abridged = (text: string): string =>
   text.length <= 4000 ? text : `${text.slice(0, 1000)}\n...\n${text.slice(-3000)}`;
 
-export function readTestResults(reportPath: string, tier: 'ci' | 'release'): TestResults {
+/** Which tests a run should have executed, by whether they have the release tag. */
+type Selection = 'all' | 'tagged' | 'untagged';
+
+function isSelected(tags: readonly string[], selection: Selection): boolean {
+  return selection === 'all' || selection === (tags.includes(RELEASE_TAG) ? 'tagged' : 'untagged');
+}
+
+export function readTestResults(reportPath: string, selection: Selection): TestResults {
   const results: TestResults = { passed: 0, failures: [], skips: [], files: [] };
   const report = JSON.parse(readFileSync(reportPath, 'utf8')) as JsonTestResults;
   for (const file of report.testResults) {
@@ -32,7 +39,7 @@ export function readTestResults(reportPath: string, tier: 'ci' | 'release'): Tes
       const allowed = ALLOWED_SKIPS.find(({ matches }) => matches.test(title));
       if (status === 'passed') results.passed++;
       else if (status === 'failed') results.failures.push(`${title}\n${abridged(failureMessages?.[0] ?? '')}`);
-      else if (tier === 'ci' && tags.includes(RELEASE_TAG)) continue;
+      else if (!isSelected(tags, selection)) continue;
       else if (allowed) results.skips.push(`${title}\n${allowed.reason}`);
       else results.failures.push(`${title}\nThe test was skipped, and test/tiers/exceptions.ts does not allow that.`);
     }

@@ -1,6 +1,6 @@
 /**
- * Checks that a seed produces a byte-identical trace under another major version of Node. If that version cannot be
- * downloaded, the test is skipped. The release tier relies on this test when it leaves the fixed simulations to CI.
+ * Checks that a seed produces a byte-identical trace on the oldest supported Node and on the fastest. The other
+ * simulations therefore need to run on only one of them.
  *
  * In CI, test/simulation/explorer/exploration-slow.test.ts covers this feature.
  * @module-tag release
@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { MutantBuilder } from '../../mutants/build.js';
 import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
-import { downloadOtherNode, OTHER_NODE_VERSION, OTHER_NODE_BINARY } from '../../other-node.js';
+import { FASTEST_NODE_VERSION, installNode, simulatorFlags } from '../../other-node.js';
 import { repetitions } from '../../repetitions.js';
 
 /** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=10`. */
@@ -33,23 +33,21 @@ afterAll(async () => {
   removeDirectory(folder);
 });
 
-async function hashesBy(node: string): Promise<string[]> {
+async function hashesOn(version: number): Promise<string[]> {
   const options = { timeout: HOUR_MS, maxBuffer: 1 << 28 };
   const order: ExplorerRequest = { aim: null, from: 1, to: SEEDS, untilCaught: false };
-  const { stdout } = await promisify(execFile)(node, [explorer, JSON.stringify(order)], options);
+  const { stdout } = await promisify(execFile)(
+    installNode(version),
+    [...simulatorFlags(version), explorer, JSON.stringify(order)],
+    options,
+  );
   const lines = stdout.trim().split('\n');
   return lines.map((line) => (JSON.parse(line) as SeedResultLine).traceHash);
 }
 
-test(
-  `each seed produces the same trace on Node ${process.versions.node} and ${OTHER_NODE_VERSION}`,
-  { timeout: HOUR_MS },
-  async (context) => {
-    const failure = downloadOtherNode();
-    if (failure !== null) return context.skip(failure);
-    const here = await hashesBy(process.execPath);
-    expect(here).toHaveLength(SEEDS);
-    expect(new Set(here).size).toBe(SEEDS);
-    expect(await hashesBy(OTHER_NODE_BINARY)).toEqual(here);
-  },
-);
+test(`each seed produces the same trace on Node 20 and ${FASTEST_NODE_VERSION}`, { timeout: HOUR_MS }, async () => {
+  const oldest = await hashesOn(20);
+  expect(oldest).toHaveLength(SEEDS);
+  expect(new Set(oldest).size).toBe(SEEDS);
+  expect(await hashesOn(FASTEST_NODE_VERSION)).toEqual(oldest);
+});
