@@ -41,8 +41,11 @@ test('a resumed run repeats only the steps that failed or were interrupted, and 
 
 test('an interruption lets a running test file finish, so that it cleans up', async () => {
   const interruption = new AbortController();
-  const running = run([{ ...step('file', 'sleep 0.2'), isVitest: true }, step('next', 'true')], interruption.signal);
+  const file = { ...step('file', 'until [ -e interrupted ]; do sleep 0.01; done'), isVitest: true };
+  const running = run([file, step('next', 'true')], interruption.signal);
+  await vi.waitUntil(() => existsSync(join(directory, 'ran')), 30_000);
   interruption.abort();
+  writeFileSync(join(directory, 'interrupted'), '');
   expect(await running).toMatchObject([{ verdict: 'passed' }, undefined]);
 });
 
