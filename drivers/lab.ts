@@ -35,6 +35,37 @@ export interface ClientProbeReport {
   duplicated?: number;
 }
 
+/** The interval at which a client tries each port of a package. An attempt that is not answered within it has failed. */
+export const PORT_ATTEMPT_EVERY_MS: Ms = 500;
+
+/** The results of one client's attempts on one port. Each time is that at which an attempt began. */
+export interface PortAttemptReport {
+  client: string;
+  address: string;
+  port: number;
+  /** The failed attempts, in chronological order. */
+  failedAt: Ms[];
+  /** It is -Infinity if no attempt has been answered. */
+  lastAnsweredAt: Ms;
+}
+
+/** An interval in which an injected fault was active. It ends at Infinity until the fault is healed. */
+export interface FaultInterval {
+  fault: Fault;
+  fromMs: Ms;
+  toMs: Ms;
+}
+
+/** An interval from the end of a program's start until its process is gone. It ends at Infinity while the program runs. */
+export interface ProgramInterval {
+  node: string;
+  package: string;
+  /** Identifies the program within its package. */
+  program: string;
+  fromMs: Ms;
+  toMs: Ms;
+}
+
 export interface TcpConnectionReport {
   client: string;
   address: string;
@@ -117,6 +148,11 @@ export interface ScenarioTestEnvironment {
   /** Returns the event log entries of all nodes so far, sorted by time. `at` is in scenario time. */
   journal(): (JournalEntry & { node: string })[];
   probes(): ClientProbeReport[];
+  portAttempts(): PortAttemptReport[];
+  /** Returns the history of the faults that last until they are healed. */
+  faultIntervals(): FaultInterval[];
+  /** Returns when the packages' programs were up. On a real kernel, only the test script `/lab/program` is observed. */
+  programIntervals(): ProgramInterval[];
   connections(): TcpConnectionReport[];
   announcements(): ObservedAnnouncement[];
   /**

@@ -26,6 +26,9 @@ import type {
   ClientProbeReport,
   MacLocationInterval,
   TcpConnectionReport,
+  FaultInterval,
+  PortAttemptReport,
+  ProgramInterval,
 } from '../lab.js';
 import { LabEtcdCluster, locateEtcdMembers } from './arbiter.js';
 import { LabCertificates, withCertificates, type CertificateRole } from './certificates.js';
@@ -45,7 +48,7 @@ import {
   nextLabNamePrefix,
   removeNamespace,
 } from './names.js';
-import { bootNode, powerOffNode } from './power.js';
+import { bootNode, endsAtBoot, powerOffNode } from './power.js';
 import { macsThatMoveBetweenNics, SwitchPortObserver } from './port-watch.js';
 import { tcpClientArguments } from './tcp-clients.js';
 import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbeReport } from './prober.js';
@@ -69,6 +72,10 @@ import { AddressOwnerObserver } from './watcher.js';
 import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.js';
 import { CLIENT_NIC, planCabling } from './wiring.js';
 import { FaultStateError } from '../scenario/scenario-error.js';
+import { FaultHistory } from '../fault-history.js';
+import { LabProgramObserver } from './program-observer.js';
+import { allParsedClusters } from '../scenario/parsed-cluster.js';
+import { packagesWithPrograms } from '../../src/core/placement/programs.js';
 
 export { kernelLabUnavailableReason };
 
@@ -102,6 +109,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   #line: EmulatedSerialLine | null = null;
   #keys: LabKeyFiles | null = null;
   #services: LabHttpServices | null = null;
+  #programs: LabProgramObserver | null = null;
+  readonly #faultHistory = new FaultHistory();
   #scenario: Scenario | null = null;
   /** The undo function of each active fault, keyed by the fault's JSON. */
   readonly #undo = new Map<string, UndoFault>();
@@ -170,6 +179,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     await buildTopology(scenario, wiring, this.namespaceOf);
     await installFenceCommands(scenario, this.#wire, this.#prefix);
     await installLabProgram(this.#prefix);
+    if (allParsedClusters(scenario).some((cluster) => packagesWithPrograms(cluster).length > 0))
+      this.#programs = new LabProgramObserver(labCommandDirectory(this.#prefix), this.#wire);
     await this.#startDisks(scenario, this.#wire);
     await this.#makeCertificates(scenario);
     await this.#setUpDaemons(scenario, wiring.nodes);
@@ -343,7 +354,9 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     if (this.#undo.has(key))
       throw new FaultStateError(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     const undo = await this.#inject(fault);
-    if (undo) this.#undo.set(key, undo);
+    if (undo === null) return;
+    this.#undo.set(key, undo);
+    this.#faultHistory.begin(fault, monotonicMs());
   }
 
   async clearFault(fault: Fault): Promise<void> {
@@ -352,6 +365,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     if (!undo) throw new FaultStateError(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#undo.delete(key);
     await undo();
+    this.#faultHistory.end(fault, monotonicMs());
   }
 
   async #inject(fault: Fault): Promise<UndoFault | null> {
@@ -512,6 +526,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       await bootNode(wire, node, this.#scenario!);
       await daemon.emptyRunDirectory();
       await this.#services?.start(node);
+      this.#faultHistory.endAll((fault) => endsAtBoot(fault, node), monotonicMs());
       await this.#startReceiver(this.#scenario!, await compileProber(), node);
       await daemon.start();
     };
@@ -554,6 +569,18 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   probes(): ClientProbeReport[] {
     return [...this.#probers, ...this.#receivers.values()].flatMap((prober) => prober.probes(this.#startTime));
+  }
+
+  portAttempts(): PortAttemptReport[] {
+    return this.#services?.portAttempts(this.#startTime) ?? [];
+  }
+
+  faultIntervals(): FaultInterval[] {
+    return this.#faultHistory.intervals(this.#startTime);
+  }
+
+  programIntervals(): ProgramInterval[] {
+    return this.#programs?.intervals(this.#startTime) ?? [];
   }
 
   connections(): TcpConnectionReport[] {

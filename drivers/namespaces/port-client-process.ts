@@ -1,16 +1,43 @@
-/** `node port-client-process.js ADDRESS PORT...` connects to each pair of an address and a TCP port twice a second. */
+/**
+ * `node port-client-process.js ADDRESS PORT...` connects to each pair of an address and a TCP port twice a second. It prints the
+ * result of each attempt as a line of JSON.
+ */
 import { connect } from 'node:net';
+import { PORT_ATTEMPT_EVERY_MS } from '../lab.js';
 
-const TRY_EVERY_MS = 500;
-const words = process.argv.slice(2);
-
-function tryPorts(): void {
-  for (let at = 0; at < words.length; at += 2) {
-    const socket = connect({ host: words[at]!, port: Number(words[at + 1]), timeout: TRY_EVERY_MS });
-    socket.on('connect', () => socket.end());
-    socket.on('timeout', () => socket.destroy());
-    socket.on('error', () => socket.destroy());
-  }
+export interface PortAttemptLine {
+  address: string;
+  port: number;
+  /** The host's monotonic time at which the attempt began, in milliseconds. */
+  at: number;
+  isAnswered: boolean;
 }
 
-setInterval(tryPorts, TRY_EVERY_MS);
+const words = process.argv.slice(2);
+
+function tryPort(address: string, port: number): void {
+  const socket = connect({ host: address, port });
+  const at = Number(process.hrtime.bigint()) / 1e6;
+  let isAnswered: boolean | undefined;
+  const conclude = (result: boolean): void => {
+    if (isAnswered !== undefined) return;
+    isAnswered = result;
+    console.log(JSON.stringify({ address, port, at, isAnswered } satisfies PortAttemptLine));
+  };
+  socket.on('connect', () => {
+    conclude(true);
+    socket.resume().end();
+  });
+  socket.on('error', () => conclude(false));
+  // Timers run before socket events, so an answer that arrived while this process was stalled gets one more turn.
+  setTimeout(() => {
+    setImmediate(() => {
+      conclude(false);
+      socket.destroy();
+    });
+  }, PORT_ATTEMPT_EVERY_MS);
+}
+
+setInterval(() => {
+  for (let i = 0; i < words.length; i += 2) tryPort(words[i]!, Number(words[i + 1]));
+}, PORT_ATTEMPT_EVERY_MS);

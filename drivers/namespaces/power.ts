@@ -4,6 +4,7 @@ import { runIpBatch, runOrThrow } from './shell.js';
 import { setUpNode, waitForLinksUp } from './topology.js';
 import { countFaultsHoldingPortDown, setSwitchPorts, type LabNetwork } from './wire-faults.js';
 import { hostCables } from './wiring.js';
+import { isReachabilityFault, type Fault } from '../scenario/fault.js';
 
 /** The suffix of the temporary namespace that holds a node's NICs while its own namespace is recreated. */
 const BETWEEN = 'boot';
@@ -69,4 +70,9 @@ export async function bootNode(wire: LabNetwork, node: string, scenario: Scenari
     namespace,
     cables.filter((cable) => countFaultsHoldingPortDown(wire, cable.port) > 0).map((cable) => cable.nic),
   );
+}
+
+/** Returns whether a boot of the node undoes the fault, because the node starts its services and loses its firewall rules. */
+export function endsAtBoot(fault: Fault, node: string): boolean {
+  return (fault.fault === 'service-off' || isReachabilityFault(fault)) && 'node' in fault && fault.node === node;
 }

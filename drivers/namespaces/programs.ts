@@ -1,7 +1,7 @@
 /**
  * Returns the script behind a scenario's `/lab/program`, which can act as any package program and obeys injected
  * faults. Its start leaves a process in its own session, as a daemon does. With the argument `serve` it stays in the
- * foreground.
+ * foreground. Once it has started, it leaves a file for `LabProgramObserver`.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,19 +10,26 @@ import { labCommandDirectory } from './names.js';
 import { namespacePids, signalAll } from './power.js';
 import type { UndoFault } from './wire-faults.js';
 
+/** Ends the name `NODE.PACKAGE.PID` of the file that a started program leaves. The file contains the program's name. */
+export const STARTED_SUFFIX = '.started';
+
 const script = (folder: string): string => `#!/bin/sh
 here="${folder}/$BATON_NODE.$BATON_PACKAGE"
 pid="$here.$BATON_PROGRAM.pid"
+run="$BATON_NODE.$BATON_PACKAGE.$$"
+started() { echo "$BATON_PROGRAM" > "${folder}/$run.new" && mv "${folder}/$run.new" "${folder}/$run${STARTED_SUFFIX}"; }
 troubles() { for trouble in "$here.$1".program-*; do [ -e "$trouble" ] && . "$trouble"; done; }
 if [ "$1" = serve ]; then
   trap 'troubles halt; exit' TERM
-  LAB_PROGRAM=$BATON_PACKAGE sleep 86400 &
+  LAB_RUN=$run LAB_PROGRAM=$BATON_PACKAGE sleep 86400 &
   troubles start
+  started
   wait $!
   exit
 fi
 if [ "$BATON_ACTION" = start ]; then
-  LAB_PROGRAM=$BATON_PACKAGE setsid sleep 86400 &
+  trap '[ $? = 0 ] && started' EXIT
+  LAB_RUN=$run LAB_PROGRAM=$BATON_PACKAGE setsid sleep 86400 &
   echo $! > "$pid"
 fi
 troubles "$BATON_ACTION"
@@ -38,7 +45,7 @@ export async function installLabProgram(prefix: string): Promise<void> {
 }
 
 /** Returns the namespace's processes whose /proc file contains this exact entry, with the oldest first. */
-async function processesWith(namespace: string, file: 'environ' | 'comm', value: string): Promise<number[]> {
+export async function processesWith(namespace: string, file: 'environ' | 'comm', value: string): Promise<number[]> {
   const read = (pid: number, name: string): Promise<string> =>
     readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
   const found: { pid: number; startedAt: number }[] = [];

@@ -4,6 +4,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { floatingAddresses } from '../scenario/floating.js';
 import type { HealthCheck, Package } from '../../src/config/cluster.js';
@@ -12,6 +13,8 @@ import { parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
 import { destinationOfCheck } from '../../src/core/configured/check-kinds.js';
+import type { PortAttemptReport } from '../lab.js';
+import type { PortAttemptLine } from './port-client-process.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));
@@ -33,6 +36,8 @@ export class LabHttpServices {
   /** For each virtual IP, the ports that its clients use. */
   readonly #clientPorts: ReadonlyMap<string, readonly string[]>;
   readonly #clients: ChildProcess[] = [];
+  /** The results of the clients, in the host's monotonic time. They are keyed by client, address and port. */
+  readonly #attempts = new Map<string, PortAttemptReport>();
   readonly #namespaceOf: (node: string) => string;
   /** The server processes, keyed by node and port, such as `alpha 80`. */
   readonly #running = new Map<string, ChildProcess>();
@@ -56,7 +61,28 @@ export class LabHttpServices {
     );
     if (pairs.length === 0) return;
     const args = ['netns', 'exec', this.#namespaceOf(name), process.execPath, CLIENT_PROGRAM, ...pairs];
-    this.#clients.push(spawn('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] }));
+    const client = spawn('ip', args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    createInterface({ input: client.stdout }).on('line', (line) =>
+      this.#record(name, JSON.parse(line) as PortAttemptLine),
+    );
+    this.#clients.push(client);
+  }
+
+  #record(client: string, { address, port, at, isAnswered }: PortAttemptLine): void {
+    const key = `${client} ${address} ${port}`;
+    const report = this.#attempts.get(key) ?? { client, address, port, failedAt: [], lastAnsweredAt: -Infinity };
+    this.#attempts.set(key, report);
+    if (isAnswered) report.lastAnsweredAt = Math.max(report.lastAnsweredAt, at);
+    else report.failedAt.push(at);
+  }
+
+  /** Returns the results of the clients, with times relative to `zero`. */
+  portAttempts(zero: number): PortAttemptReport[] {
+    return [...this.#attempts.values()].map((report) => ({
+      ...report,
+      failedAt: report.failedAt.map((at) => at - zero).sort((a, b) => a - b),
+      lastAnsweredAt: report.lastAnsweredAt - zero,
+    }));
   }
 
   /** Starts all of the node's servers. Any servers from before a reboot are already gone. */

@@ -2,6 +2,7 @@
 import { withZone } from '../../src/core/wire/ip.js';
 import { parsedCluster } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';
+import { parseAddress } from '../../src/config/values/address.js';
 
 export interface ScenarioFloatingAddress {
   package: string;
@@ -32,12 +33,16 @@ export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[]
       if (net === undefined) return [];
       return {
         package: name,
-        address: withZone(address.split('/')[0]!, net),
+        address: withZone(canonical(address.split('/')[0]!), net),
         net,
         ...(mac !== undefined && { mac: mac.toLowerCase() }),
       };
     }),
   );
+}
+
+function canonical(address: string): string {
+  return parseAddress(address)?.address ?? address;
 }
 
 function impliedNet({ cluster }: Scenario, name: string, index: number): string | undefined {

@@ -17,9 +17,9 @@ export const parsedCluster = memoizeByObject((written: Scenario['cluster']): Clu
 });
 
 /** Returns every configuration that a node may run during the scenario. */
-export function allParsedClusters({ cluster, differs, later, files }: Scenario): Cluster[] {
+export const allParsedClusters = memoizeByObject(({ cluster, differs, later, files }: Scenario): Cluster[] => {
   const atStart = [cluster, ...Object.values(differs).map((keys) => ({ ...cluster, ...keys }))];
-  const replaced = atStart.map((file) => ({ ...file, ...later }));
+  const replaced = Object.keys(later).length === 0 ? [] : atStart.map((file) => ({ ...file, ...later }));
   const applied = Object.values(files).map((keys) => ({ ...cluster, ...keys }));
   return [...atStart, ...replaced, ...applied].flatMap((file) => parsedCluster(file) ?? []);
-}
+});

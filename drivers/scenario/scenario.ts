@@ -166,7 +166,8 @@ const health = z
 
 /** The conditions that a step expects. All conditions that are given must hold. */
 const expectation = z.strictObject({
-  within: duration.default(2000),
+  /** The time until the deadline. `withinMsOf` applies the default. */
+  within: duration.optional(),
   /** Whether the conditions must hold continuously until `within` has passed, instead of just once. */
   throughout: z.boolean().default(false),
   /** Maps an address to a NIC, such as `alpha.eth1`, that must be the only one on its node to have that address. */
@@ -189,7 +190,7 @@ const expectation = z.strictObject({
   multicast: z.boolean().optional(),
   /** The addresses that must currently answer the clients' pings. */
   answers: z.array(z.string()).optional(),
-  /** The packages whose addresses must answer on a node where their service works. */
+  /** The packages whose addresses must answer on a node where their service, programs and ports work. */
   served: z.array(z.string()).optional(),
   /** Maps a client and address, such as `client 10.77.0.100`, to the MAC that must be in that client's neighbor table. */
   neighbour: z.record(z.string(), z.string()).optional(),
@@ -332,6 +333,14 @@ export type Scenario = z.infer<typeof scenarioSchema> & {
   name: string;
   /** The configuration file that the scenario names, and what was assumed about its cluster. */
   clusterFile?: { path: string; assumed: string[] };
+  /** What the file asks for without any effect. */
+  warnings?: string[];
 };
 export type ScenarioStep = Scenario['steps'][number];
 export type Expectation = z.infer<typeof expectation>;
+
+const DEFAULT_WITHIN_MS = 2000;
+
+export function withinMsOf({ within }: Expectation): number {
+  return within ?? DEFAULT_WITHIN_MS;
+}

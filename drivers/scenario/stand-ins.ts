@@ -32,7 +32,7 @@ interface Context extends Replacements {
 
 type Rule = (setting: Setting, context: Context) => Decision;
 
-const PROGRAM = '/lab/program';
+export const LAB_PROGRAM = '/lab/program';
 const PROGRAM_TIMING = [
   'every',
   'timeout',
@@ -56,8 +56,8 @@ function program(kind: string, commands: Mapping): Rule {
   };
 }
 
-const monitoredProgram = program('exec', { start: PROGRAM, stop: PROGRAM, monitor: PROGRAM });
-const unmonitoredProgram = program('exec', { start: PROGRAM, stop: PROGRAM });
+const monitoredProgram = program('exec', { start: LAB_PROGRAM, stop: LAB_PROGRAM, monitor: LAB_PROGRAM });
+const unmonitoredProgram = program('exec', { start: LAB_PROGRAM, stop: LAB_PROGRAM });
 const execProgram: Rule = (setting, context) =>
   (isRecord(setting.value) && 'monitor' in setting.value ? monitoredProgram : unmonitoredProgram)(setting, context);
 
@@ -134,8 +134,8 @@ const TABLE: readonly (readonly [mapping: string, keys: string, rule: Rule])[] =
   ['packages.*.resources.*', 'address net mac source name label deferred warm', keep],
   ['packages.*.resources.*', 'exec', execProgram],
   ['packages.*.resources.*', 'systemd ocf hostname route rule', monitoredProgram],
-  ['packages.*.resources.*', 'script', program('script', { path: PROGRAM })],
-  ['packages.*.resources.*', 'service', program('service', { command: [PROGRAM, 'serve'] })],
+  ['packages.*.resources.*', 'script', program('script', { path: LAB_PROGRAM })],
+  ['packages.*.resources.*', 'service', program('service', { command: [LAB_PROGRAM, 'serve'] })],
   ['packages.*.resources.*', 'user reportsWithin mountPoint', leaveOut],
 ];
 

@@ -26,6 +26,9 @@ import type {
   ClientProbeReport,
   MacLocationInterval,
   TcpConnectionReport,
+  FaultInterval,
+  PortAttemptReport,
+  ProgramInterval,
 } from '../lab.js';
 import { isConfiguredRoute, parseRoute, formatRoute } from '../route-text.js';
 import { CLIENT_NIC, SimulatedClientProber, type Client } from './clients/client.js';
@@ -48,6 +51,7 @@ import { formatSimulationTrace, type TraceLine } from './trace.js';
 import { AddressOwnerWatcher } from './watcher.js';
 import { SimulationEnvironment } from './wire.js';
 import { FaultStateError } from '../scenario/scenario-error.js';
+import { FaultHistory } from '../fault-history.js';
 
 /** The time before any daemon starts, long enough for the kernels to set up their link-local addresses. */
 const SETTLE_MS: Ms = 3000;
@@ -85,6 +89,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   /** The observer of the simulation. It must be set before the daemons start. */
   witness: SimulationObserver | null = null;
   readonly #healing = new Map<string, { fault: Fault; heal: () => void }>();
+  readonly #faultHistory = new FaultHistory();
   readonly #bursts = new Set<Fault>();
   readonly #journal: (JournalEntry & { node: string })[] = [];
   readonly #trace: TraceLine[] = [];
@@ -347,8 +352,10 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#note('world', `fault ${key}`);
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const heal = injectFault(this.#network, fault);
-    if (heal) this.#healing.set(key, { fault, heal });
-    else if (fault.fault === 'loss') this.#trackBurst(fault);
+    if (heal) {
+      this.#healing.set(key, { fault, heal });
+      this.#faultHistory.begin(fault, this.#network.sim.clock.now);
+    } else if (fault.fault === 'loss') this.#trackBurst(fault);
     this.onFault?.(fault, 'injected');
   }
 
@@ -368,6 +375,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     this.#healing.delete(key);
     this.#disturb(0, !isProviderFault(fault));
     injection.heal();
+    this.#faultHistory.end(fault, this.#network.sim.clock.now);
     this.onFault?.(fault, 'healed');
   }
 
@@ -439,6 +447,18 @@ export class SimulatorLab implements ScenarioTestEnvironment {
         gaps: report.gaps.map((gap) => ({ fromMs: toRelative(gap.fromMs), toMs: toRelative(gap.toMs) })),
       };
     });
+  }
+
+  portAttempts(): PortAttemptReport[] {
+    return this.#clients((client) => client.ports.report(this.#zero));
+  }
+
+  faultIntervals(): FaultInterval[] {
+    return this.#faultHistory.intervals(this.#zero);
+  }
+
+  programIntervals(): ProgramInterval[] {
+    return [...this.#network.hosts.values()].flatMap(({ keeper }) => keeper.uptime.intervals(this.#zero));
   }
 
   connections(): TcpConnectionReport[] {

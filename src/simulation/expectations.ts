@@ -18,21 +18,20 @@ import {
   packageAddresses,
   scenarioAfterConfigChange,
 } from '../../drivers/scenario/floating.js';
-import { parseFault, type Fault } from '../../drivers/scenario/fault.js';
+import { parseFault } from '../../drivers/scenario/fault.js';
 import { withoutZone } from '../core/wire/ip.js';
 import { macvlanName } from '../core/wire/macvlan.js';
-import { memoizeByObject } from '../core/base/computed-once.js';
-import { findPackage } from '../core/base/lookup.js';
-import { ScenarioConfigFiles } from '../../drivers/simulator/daemon/cluster-files.js';
 import { parseNicRef } from '../../drivers/scenario/fault-argument.js';
-import { isServiceDead } from './what-if/dead-service.js';
+import { START_MS } from './downtime/downtime.js';
+import { ServiceObservations } from './downtime/interruptions.js';
+import { describeInterruption } from './downtime/wording.js';
 import { NO_ANSWER } from './expected-names.js';
 import { beginsWithExpectedText } from './earlier-wording.js';
 import { formatConvergenceProblem, findConvergenceProblems, type ConvergenceProblem } from './invariant/convergence.js';
 import { checkSplitBrainLimit } from './invariant/single-owner.js';
 import { findMacFlaps } from './invariant/one-port.js';
 import { findMisplacedAddresses } from './invariant/stationary-stays.js';
-import type { Expectation, NicRef, Scenario } from '../../drivers/scenario/scenario.js';
+import { withinMsOf, type Expectation, type NicRef, type Scenario } from '../../drivers/scenario/scenario.js';
 import type { ScenarioFailure } from './report.js';
 
 /**
@@ -47,9 +46,6 @@ const OUTAGE_DETECTION_MS: Ms = 10;
  */
 const GATE_EARLY_MS: Ms = 300;
 
-/** A gap in the ping replies that starts within this time is considered to have started before the scenario. */
-const START_MS: Ms = 5;
-
 /** The time from a step until the deadline of its expectation. */
 export interface ExpectationPeriod {
   from: Ms;
@@ -63,8 +59,6 @@ export interface ExpectationContext {
   scenario: Scenario;
   /** Each node's routes from before the first fault. */
   initialRoutes: Record<string, string[]>;
-  /** The faults that have been injected, and not healed. */
-  faults: Fault[];
 }
 
 /**
@@ -107,11 +101,11 @@ export async function checkExpectation(
     wrong.push(...period.unconverged.map(formatConvergenceProblem));
   }
   for (const address of expected.dark ?? []) wrong.push(...checkUnreachable(lab, address));
-  const injectedAt = period.until - expected.within;
+  const injectedAt = period.until - withinMsOf(expected);
   if (expected.answers && !expected.throughout && !final && lab.now() < injectedAt + OUTAGE_DETECTION_MS)
     wrong.push('it is too early to tell whether the address answers');
   for (const address of expected.answers ?? []) wrong.push(...checkReachable(lab, address));
-  for (const name of expected.served ?? []) wrong.push(...checkServed(context, name));
+  for (const name of expected.served ?? []) wrong.push(...checkServed(context, name, final || expected.throughout));
   for (const [where, mac] of Object.entries(expected.neighbour ?? {})) {
     const [client = '', address = ''] = where.split(' ');
     const found = await lab.neighbour(client, address);
@@ -132,25 +126,29 @@ function matchesAlarm({ what, text }: { what: string; text: string }, word: stri
   return what === word || (word.includes(': ') && beginsWithExpectedText(`${what}: ${text}`, word));
 }
 
-/** Pings alone do not show a dead service, because its node still answers them. */
-function checkServed({ lab, scenario, faults }: ExpectationContext, name: string): string[] {
-  const addresses = packageAddresses(scenario).filter((it) => it.package === name);
+/**
+ * After an outage, the latest attempt on a port may be older than the recovery. Unless `isFinal`, the package is served only once
+ * the next attempt has been answered.
+ */
+function checkServed({ lab, scenario }: ExpectationContext, name: string, isFinal: boolean): string[] {
+  const addresses = packageAddresses(scenario).flatMap((it) => (it.package === name ? it.address : []));
   if (addresses.length === 0) return [`package ${name} has no address`];
-  return addresses.flatMap(({ address }) => {
-    const node = lab.currentOwner(address);
-    if (node === null) return [`no node answers for ${address} of package ${name}`];
-    const stopped = faults.flatMap((it) =>
-      it.fault === 'service-off' && it.package === name && it.node === node ? it : [],
-    );
-    const pkg = stopped.length > 0 ? findPackage(configFilesOf(scenario).forNode(node), name) : undefined;
-    if (pkg && isServiceDead(pkg, node, stopped))
-      return [`${address} is on ${node}, where the service of package ${name} has failed`];
-    const isProbed = lab.probes().some((probe) => probe.address === address);
-    return isProbed ? checkReachable(lab, address) : [];
+  const unanswered = addresses.flatMap((address) => {
+    if (lab.currentOwner(address) === null) return [`no node answers for ${address} of package ${name}`];
+    return lab.probes().some((probe) => probe.address === address) ? checkReachable(lab, address) : [];
   });
+  if (unanswered.length > 0) return unanswered;
+  const observations = new ServiceObservations(lab, scenario);
+  const inProgress = observations.interruptionsOf(name).filter(({ toMs }) => toMs === Infinity);
+  // Attempts on a port fail for every other cause too.
+  const causes = inProgress.filter(({ cause }) => cause !== 'port');
+  if (inProgress.length > 0)
+    return (causes.length > 0 ? causes : inProgress).map((it) => describeInterruption(name, it));
+  if (isFinal) return [];
+  return observations
+    .failingPortsOf(name)
+    .map(({ address, port }) => `port ${port} of ${address} has not answered yet`);
 }
-
-const configFilesOf = memoizeByObject((scenario: Scenario) => new ScenarioConfigFiles(scenario));
 
 async function checkAddressLocation(
   { lab, scenario }: ExpectationContext,

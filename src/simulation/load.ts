@@ -16,7 +16,7 @@ import {
 } from '../config/problem.js';
 import { readTextFile } from '../config/reading/text-file.js';
 import { packageRoot } from '../config/version.js';
-import { findScenarioMistakes } from './mistakes.js';
+import { findScenarioMistakes, findScenarioWarnings } from './mistakes.js';
 import { namedClusterScenarioSchema, withNamedCluster, type NamedClusterScenario } from './named-cluster.js';
 import { FaultError } from './what-if/fault-error.js';
 import { isRecord } from '../core/wire/json-part.js';
@@ -104,7 +104,9 @@ export function parseScenario(text: string, path: string): Scenario {
   const whole = namesClusterFile(parsed.data) ? loadNamedCluster(parsed.data, path, refuse) : parsed.data;
   const scenario: Scenario = { ...whole, name: basename(path).replace(/\.ya?ml$/, '') };
   const wrong = findScenarioMistakes(scenario);
-  return wrong.length > 0 ? refuse(wrong.map(({ at, text }) => ({ path: [...at], text }))) : scenario;
+  if (wrong.length > 0) return refuse(wrong.map(({ at, text }) => ({ path: [...at], text })));
+  const warnings = findScenarioWarnings(scenario, value);
+  return { ...scenario, ...(warnings.length > 0 && { warnings }) };
 }
 
 function namesClusterFile(written: { cluster: unknown }): written is NamedClusterScenario {

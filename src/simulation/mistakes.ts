@@ -3,6 +3,7 @@ import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layo
 import { unknownNameMessage } from '../config/problem.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
+import { isRecord } from '../core/wire/json-part.js';
 
 export interface ScenarioMistake {
   /** The path of keys to the error in the scenario file. */
@@ -22,6 +23,7 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
   return [
     ...findWrongCables(topology),
     ...findSplitAggregates(topology),
+    ...findTrafficWithoutLoad(scenario),
     ...findUnknownExpectedNames(scenario).map(({ path, text }) => ({ at: [...path], text })),
     ...injections.flatMap(({ at, fault }) => validateFault(scenario, fault).map((text) => ({ at, text }))),
     ...steps.flatMap((step, i) =>
@@ -58,6 +60,27 @@ function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMis
         text: 'the ports of an LACP bond must be on one switch',
       })),
   );
+}
+
+function findTrafficWithoutLoad({ topology, steps }: Scenario): ScenarioMistake[] {
+  const clients = Object.values(topology.clients);
+  if (clients.some(({ requests = [], sessions = [] }) => requests.length + sessions.length > 0)) return [];
+  const text =
+    'no client sends traffic that could be counted. Give a client under "topology" the key "requests" or "sessions".';
+  return steps.flatMap(({ expect }, i) => (expect?.traffic ? { at: ['steps', i, 'expect', 'traffic'], text } : []));
+}
+
+/** `written` is the content of the scenario file, without the defaults. */
+export function findScenarioWarnings({ topology }: Scenario, written: unknown): string[] {
+  const asksForTcp = isRecord(written) && isRecord(written['always']) && written['always']['tcp'] === true;
+  const hasConnection = Object.values(topology.clients).some(
+    ({ tcp, sessions = [] }) => tcp.length + sessions.length > 0,
+  );
+  return asksForTcp && !hasConnection
+    ? [
+        'always.tcp checks nothing, because no client has a TCP connection. Give a client under "topology" the key "tcp".',
+      ]
+    : [];
 }
 
 function validateFault(scenario: Scenario, text: string): string[] {

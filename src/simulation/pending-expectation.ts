@@ -3,8 +3,9 @@
  *
  * All of its conditions must hold together at some moment. That proves nothing about a condition that was already met before the
  * step, because a fault needs time to take effect. Those are judged again at the deadline, or at the next step if that comes first.
+ * After the last fault of a scenario, a default deadline says nothing about the outcome, so they are also judged at its end.
  */
-import type { Expectation } from '../../drivers/scenario/scenario.js';
+import { withinMsOf, type Expectation } from '../../drivers/scenario/scenario.js';
 import type { Ms } from '../core/input.js';
 import { checkExpectation, type ExpectationContext, type ExpectationPeriod } from './expectations.js';
 
@@ -54,7 +55,10 @@ export interface PendingExpectation extends ExpectationPeriod {
   label: string;
   expected: Expectation;
   alreadyMet: Expectation[];
+  /** The end of the scenario, if the conditions that were already met must hold then too. */
+  judgedAgainAt?: Ms;
   hasHeld?: true;
+  hasPassedDeadline?: true;
   hasNextStepBegun?: true;
 }
 
@@ -67,10 +71,25 @@ export async function judgeExpectation(
   pending: PendingExpectation,
   nextAt: Ms,
 ): Promise<string[] | 'undecided'> {
+  const { judgedAgainAt = -Infinity } = pending;
+  if (!pending.hasPassedDeadline) {
+    const wrong = await judgeUntilDeadline(context, pending, nextAt);
+    const isJudgedAgain = pending.alreadyMet.length > 0 && context.lab.now() < judgedAgainAt;
+    if (wrong === 'undecided' || wrong.length > 0 || !isJudgedAgain) return wrong;
+    pending.hasPassedDeadline = true;
+  }
+  return context.lab.now() < judgedAgainAt ? 'undecided' : recheckConditions(context, pending, judgedAgainAt);
+}
+
+async function judgeUntilDeadline(
+  context: ExpectationContext,
+  pending: PendingExpectation,
+  nextAt: Ms,
+): Promise<string[] | 'undecided'> {
   const { lab } = context;
   const { expected, stepAt, until } = pending;
   if (coversWholePeriod(expected)) {
-    const isOver = lab.now() >= until || nextAt >= stepAt + expected.within;
+    const isOver = lab.now() >= until || nextAt >= stepAt + withinMsOf(expected);
     const wrong = await checkExpectation(context, expected, pending, isOver);
     return isOver || (expected.throughout && wrong.length > 0) ? wrong : 'undecided';
   }
@@ -85,9 +104,16 @@ export async function judgeExpectation(
     pending.hasHeld = true;
     return isRecheckDue || pending.alreadyMet.length === 0 ? [] : 'undecided';
   }
-  if (!isRecheckDue) return 'undecided';
+  return isRecheckDue ? recheckConditions(context, pending, until) : 'undecided';
+}
+
+async function recheckConditions(
+  context: ExpectationContext,
+  pending: PendingExpectation,
+  deadline: Ms,
+): Promise<string[] | 'undecided'> {
+  const { lab } = context;
   const wrong: string[] = [];
-  for (const condition of pending.alreadyMet)
-    wrong.push(...(await checkExpectation(context, condition, pending, true)));
-  return wrong.length === 0 || lab.now() >= until + CONFIRMATION_GRACE_MS[lab.name] ? wrong : 'undecided';
+  for (const condition of pending.alreadyMet) wrong.push(...(await checkExpectation(context, condition, pending, true)));
+  return wrong.length === 0 || lab.now() >= deadline + CONFIRMATION_GRACE_MS[lab.name] ? wrong : 'undecided';
 }

@@ -10,6 +10,7 @@ import type { Scenario } from '../../drivers/scenario/scenario.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import { runConditions, type RunConditions } from './run-conditions.js';
+import type { PackageDowntime } from './downtime/downtime.js';
 
 /** The name of the scenario that `baton what-if` simulates. */
 export const WHAT_IF_SCENARIO_NAME = 'what-if';
@@ -18,7 +19,8 @@ const ANSWERED_LATE_MS = 1000;
 
 export interface TimelineLine {
   at: Ms;
-  what: 'say' | 'fault' | 'heal' | 'do' | 'journal' | 'met' | 'unmet' | 'outage';
+  /** An `outage` is a gap in the ping replies. */
+  what: 'say' | 'fault' | 'heal' | 'do' | 'journal' | 'met' | 'unmet' | 'outage' | 'downtime';
   text: string;
   /** The event log entry with its evidence, for `journal` lines. Its `at` is in scenario time. */
   entry?: JournalEntry & { node: string };
@@ -70,6 +72,8 @@ export interface ScenarioReport extends RunConditions {
   /** The error that ended the run early. The report then covers only what happened before it. */
   broken?: string;
   timeline: TimelineLine[];
+  /** The time in which each package's clients were not served. */
+  downtime: PackageDowntime[];
   /** The ping statistics per client and address. `gaps` has the same meaning as in `ClientProbeReport`. */
   outages: {
     client: string;
@@ -93,8 +97,8 @@ export interface ScenarioReport extends RunConditions {
    */
   twoHolders: { totalMs: Ms; overlaps: SplitBrainInterval[] } | null;
   /**
-   * Each fault, heal and command, with the longest client outage that began before the next one. A value of 0 means no
-   * outage above 5 ms.
+   * Each fault, heal and command, with the downtime and the longest ping gap (`felt`) that began before the next one. A value of 0
+   * means no gap above 5 ms.
    */
   acts: {
     at: Ms;
@@ -102,6 +106,7 @@ export interface ScenarioReport extends RunConditions {
     /** The text of the step, such as `cut alpha.eth0` or `alpha: package move web`. */
     what: string;
     label: string;
+    downtime: { package: string; totalMs: Ms }[];
     felt: { client: string; address: string; longestMs: Ms }[];
   }[];
   judged: ExpectationResult[];
@@ -131,6 +136,7 @@ export function skippedReport(
     ...runConditions(scenario, lab),
     failures: [],
     timeline: [],
+    downtime: [],
     outages: [],
     holders: {},
     connections: [],

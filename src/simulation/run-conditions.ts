@@ -9,6 +9,7 @@ import type { ScenarioBackendName } from './labs.js';
 
 /** An empty list is absent. */
 export interface RunConditions {
+  warnings?: string[];
   assumed?: string[];
   /** The settings of a named configuration file that the lab replaces or leaves out. */
   standIns?: string[];
@@ -21,6 +22,7 @@ export function runConditions(scenario: Scenario, lab: ScenarioBackendName): Run
   const standIns = listStandIns(scenario, lab);
   const hostCommands = lab === 'kernel' && scenario.clusterFile === undefined ? listHostCommands(scenario) : [];
   return {
+    ...(scenario.warnings && { warnings: scenario.warnings }),
     ...(assumed.length > 0 && { assumed }),
     ...(standIns.length > 0 && { standIns }),
     ...(hostCommands.length > 0 && { hostCommands }),
@@ -30,6 +32,7 @@ export function runConditions(scenario: Scenario, lab: ScenarioBackendName): Run
 /** Returns the lists that are not empty, each with its name in JSON and its heading. */
 export function conditionLists(conditions: RunConditions): { name: string; heading: string; lines: string[] }[] {
   const headings: [keyof RunConditions, string][] = [
+    ['warnings', 'Warnings'],
     ['hostCommands', "Commands that run on this host, and can write the host's files and disks"],
     ['standIns', 'Stand-ins'],
     ['assumed', 'Assumptions'],

@@ -4,7 +4,6 @@
  * (`always`).
  */
 import { setImmediate } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/input.js';
@@ -28,11 +27,20 @@ import {
   type TimelineLine,
   type Violation,
 } from './report.js';
-import { parseFault, type Fault, type Scenario, type ScenarioStep } from '../../drivers/scenario/scenario.js';
+import {
+  parseFault,
+  withinMsOf,
+  type Fault,
+  type Scenario,
+  type ScenarioStep,
+} from '../../drivers/scenario/scenario.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import { runConditions } from './run-conditions.js';
 import { StartupPingLossTracker } from './startup-pings.js';
 import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
+import { measureDowntime, totalLength, type PackageDowntime } from './downtime/downtime.js';
+import { lengthOf, type Period } from './downtime/periods.js';
+import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';
 
 export interface ScenarioRunOptions {
   /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
@@ -47,6 +55,8 @@ export interface ScenarioRunOptions {
   splitBrainOnly?: boolean;
   /** Called periodically once all steps and expectations are done. If it returns true, the run ends before `until`. */
   isOver?: () => boolean;
+  /** The faults that stand for a failing check of a service that works, and so cause no downtime. */
+  harmlessFaults?: readonly Fault[];
   signal?: AbortSignal;
 }
 
@@ -103,6 +113,10 @@ function describeStepAction({
   return command === undefined ? null : { kind: 'do', what: command, label: command };
 }
 
+function isOnlyNote(step: ScenarioStep): boolean {
+  return describeStepAction(step) === null && step.expect === undefined;
+}
+
 /** Parses `NODE: COMMAND` into the node name and the command's arguments. */
 function parseNodeCommand(text: string): [string, string[]] {
   const match = /^([^\s:]+): *(.+)$/.exec(text);
@@ -111,6 +125,14 @@ function parseNodeCommand(text: string): [string, string[]] {
       `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
     );
   return [match[1]!, match[2]!.split(/\s+/)];
+}
+
+function beginsBetween({ fromMs }: Period, from: Ms, to: Ms): boolean {
+  return fromMs + GAP_MIN_MS > from && fromMs + GAP_MIN_MS <= to;
+}
+
+function describePingGap({ client, address }: ClientProbeReport, ms: Ms): string {
+  return `${client} got no ping reply from ${address} for ${formatMilliseconds(ms)}`;
 }
 
 class ScenarioRun {
@@ -124,6 +146,7 @@ class ScenarioRun {
   readonly #context: ExpectationContext;
   #pending: PendingExpectation[] = [];
   readonly #reportedEventCounts: Record<string, number> = {};
+  #downtime: PackageDowntime[] = [];
   #outages: ScenarioReport['outages'] = [];
   #holders: ScenarioReport['holders'] = {};
   #connections: ScenarioReport['connections'] = [];
@@ -140,7 +163,7 @@ class ScenarioRun {
     this.#scenario = scenario;
     this.#lab = lab;
     this.#options = options;
-    this.#context = { lab, scenario, initialRoutes: {}, faults: [] };
+    this.#context = { lab, scenario, initialRoutes: {} };
     this.#startupPings = new StartupPingLossTracker(
       lab,
       packageAddresses(scenario).map(({ address }) => address),
@@ -154,7 +177,7 @@ class ScenarioRun {
       this.#context.initialRoutes[node] = (await this.#lab.kernelState(node)).routes;
     this.#startInvariantChecks();
     const before = this.#scenario.before.map(parseFault);
-    for (const fault of before) await this.#inject(fault);
+    for (const fault of before) await this.#lab.injectFault(fault);
     const off = before.flatMap((fault) => (isOff(fault) ? [fault.node] : []));
     for (const node of Object.keys(this.#scenario.topology.nodes)) {
       if (off.includes(node)) continue;
@@ -208,9 +231,9 @@ class ScenarioRun {
       if (now >= mildFrom) this.#scene?.invariants.arm();
       if (next && nextAt <= now) {
         steps.shift();
-        const isOnlyNote = describeStepAction(next) === null && next.expect === undefined;
-        if (!isOnlyNote) await this.#checkExpectations(next.at);
-        await this.#runStep(next);
+        if (!isOnlyNote(next)) await this.#checkExpectations(next.at);
+        const isLast = steps.every((later) => later.at === next.at || isOnlyNote(later));
+        await this.#runStep(next, isLast);
         late += this.#lab.now() - now;
       } else if (now >= until && this.#pending.length === 0) break;
       else if (!next && this.#pending.length === 0 && this.#options.isOver)
@@ -242,23 +265,21 @@ class ScenarioRun {
       this.failures.push({ code: 'expectation', text });
     this.failures.push(...(await checkInvariantsAfterRun(this.#lab, this.#scenario)));
     this.#reportNewEvents();
+    this.#endedAt = this.#lab.now();
+    this.#downtime = this.#measureDowntime(this.#endedAt);
+    for (const { package: name, periods } of this.#downtime)
+      for (const period of periods)
+        this.#line({ at: period.toMs, what: 'downtime', text: describeDowntimePeriod(name, period) });
     for (const probe of this.#probes()) {
       const { client, address, answered, gaps } = probe;
       const lostAtStartup = this.#startupPings.lostBy(probe);
       const sent = probe.sent - lostAtStartup;
       this.#outages.push({ client, address, longestMs: longestOutageMs(probe), sent, answered, lostAtStartup, gaps });
-      for (const gap of probe.gaps) {
-        this.#line({
-          at: gap.toMs,
-          what: 'outage',
-          text: `${client} could not reach ${address} for ${(gap.toMs - gap.fromMs).toFixed(1)} ms`,
-        });
-      }
+      for (const gap of gaps) this.#line({ at: gap.toMs, what: 'outage', text: describePingGap(probe, lengthOf(gap)) });
     }
     this.#connections = this.#lab.connections();
     this.#holders = currentPackageOwners(this.#lab, this.#scenario);
     this.#holds = this.#lab.ownershipIntervals();
-    this.#endedAt = this.#lab.now();
     if (floatingAddresses(this.#scenario).length > 0) {
       const overlaps = this.#lab.overlaps();
       const totalMs = overlaps.reduce((sum, overlap) => sum + overlap.toMs - overlap.fromMs, 0);
@@ -268,14 +289,26 @@ class ScenarioRun {
     }
     this.#acts = this.#acts.map((act, i) => ({
       ...act,
+      downtime: this.#downtimeBetween(act.at, this.#acts[i + 1]?.at ?? Infinity),
       felt: this.#clientOutagesBetween(act.at, this.#acts[i + 1]?.at ?? Infinity),
     }));
   }
 
-  /** Returns the outages that began in that period, however long they lasted. */
+  #measureDowntime(until: Ms): PackageDowntime[] {
+    return measureDowntime(this.#lab, this.#scenario, this.#options.harmlessFaults, until);
+  }
+
+  #downtimeBetween(from: Ms, to: Ms): ScenarioReport['acts'][number]['downtime'] {
+    return this.#downtime.map(({ package: name, periods }) => ({
+      package: name,
+      totalMs: totalLength(periods.filter((period) => beginsBetween(period, from, to))),
+    }));
+  }
+
+  /** Returns the ping gaps that began in that period, however long they lasted. */
   #clientOutagesBetween(from: Ms, to: Ms): ScenarioReport['acts'][number]['felt'] {
     return this.#probes().map((probe) => {
-      const gaps = probe.gaps.filter(({ fromMs }) => fromMs + GAP_MIN_MS > from && fromMs + GAP_MIN_MS <= to);
+      const gaps = probe.gaps.filter((gap) => beginsBetween(gap, from, to));
       return { client: probe.client, address: probe.address, longestMs: longestOutageMs({ ...probe, gaps }) };
     });
   }
@@ -291,6 +324,7 @@ class ScenarioRun {
       ...(this.broken !== null && { broken: this.broken }),
       ...runConditions(this.#scenario, this.#lab.name),
       timeline: this.#timeline.sort((a, b) => a.at - b.at),
+      downtime: this.#downtime,
       outages: this.#outages,
       holders: this.#holders,
       connections: this.#connections,
@@ -316,19 +350,19 @@ class ScenarioRun {
       .map((probe) => (floating.includes(probe.address) ? withoutStartupDowntime(probe) : probe));
   }
 
-  async #runStep(step: ScenarioStep): Promise<void> {
+  async #runStep(step: ScenarioStep, isLast: boolean): Promise<void> {
     const alreadyMet = step.expect ? await findConditionsAlreadyMet(this.#context, step.expect) : [];
     const at = this.#lab.now();
     const stepAction = describeStepAction(step);
-    if (stepAction) this.#acts.push({ at, ...stepAction, felt: [] });
+    if (stepAction) this.#acts.push({ at, ...stepAction, downtime: [], felt: [] });
     if (step.say !== undefined) this.#line({ at, what: 'say', text: step.say });
     if (step.fault !== undefined) {
       this.#line({ at, what: 'fault', text: step.fault });
-      await this.#inject(parseFault(step.fault));
+      await this.#lab.injectFault(parseFault(step.fault));
     }
     if (step.heal !== undefined) {
       this.#line({ at, what: 'heal', text: step.heal });
-      await this.#heal(parseFault(step.heal));
+      await this.#lab.clearFault(parseFault(step.heal));
     }
     if (step.do !== undefined) await this.#operate(step.do, step.exit);
     if (step.ask !== undefined) {
@@ -339,25 +373,17 @@ class ScenarioRun {
     if (step.expect) {
       const label = step.fault ?? step.heal ?? step.do ?? step.ask ?? `at ${step.at} ms`;
       const { expect: expected } = step;
+      const isJudgedAgain = isLast && step.fault !== undefined && expected.within === undefined;
       this.#pending.push({
         from: at,
-        until: this.#lab.now() + expected.within,
+        until: this.#lab.now() + withinMsOf(expected),
+        ...(isJudgedAgain && { judgedAgainAt: this.#lab.now() + this.#scenario.until - step.at }),
         stepAt: step.at,
         expected,
         alreadyMet,
         label,
       });
     }
-  }
-
-  async #inject(fault: Fault): Promise<void> {
-    await this.#lab.injectFault(fault);
-    this.#context.faults.push(fault);
-  }
-
-  async #heal(fault: Fault): Promise<void> {
-    await this.#lab.clearFault(fault);
-    this.#context.faults = this.#context.faults.filter((it) => !isDeepStrictEqual(it, fault));
   }
 
   async #operate(command: string, exit: number): Promise<void> {
@@ -385,20 +411,29 @@ class ScenarioRun {
         this.#line({
           at,
           what: 'met',
-          text: `${pending.label}: as expected${this.#outageSince(pending.from)}`,
+          text: `${pending.label}: as expected${this.#impactSince(pending.from)}`,
         });
       }
     }
     this.#pending = still;
   }
 
-  /** Describes the impact on clients: each address whose pings went unanswered since `from`. */
-  #outageSince(from: Ms): string {
-    const felt = this.#probes().map((probe) => ({ ...probe, gaps: probe.gaps.filter((gap) => gap.toMs > from) }));
-    const texts = felt
-      .filter((probe) => probe.gaps.length > 0)
-      .map((probe) => `${probe.client} could not reach ${probe.address} for ${longestOutageMs(probe).toFixed(1)} ms`);
-    return texts.length > 0 ? `; ${texts.join(', ')}` : felt.length > 0 ? '; clients noticed nothing' : '';
+  /** Describes the impact on clients since `from`: the downtime of each package, and then the ping gaps of other addresses. */
+  #impactSince(from: Ms): string {
+    const packages = this.#measureDowntime(this.#lab.now());
+    const downtimes = packages.flatMap(({ package: name, periods, wasServed }) => {
+      const totalMs = totalLength(periods.filter(({ toMs }) => toMs > from));
+      if (!wasServed) return `${name} has not been served yet`;
+      return totalMs > 0 ? `${name} was down for ${formatMilliseconds(totalMs)}` : [];
+    });
+    const virtual = packageAddresses(this.#scenario).map(({ address }) => address);
+    const probes = this.#probes();
+    const gaps = probes
+      .filter(({ address, client }) => !virtual.includes(address) || !(client in this.#scenario.topology.clients))
+      .map((probe) => ({ ...probe, gaps: probe.gaps.filter(({ toMs }) => toMs > from) }))
+      .flatMap((probe) => (probe.gaps.length > 0 ? describePingGap(probe, longestOutageMs(probe)) : []));
+    const texts = [...downtimes, ...gaps];
+    return texts.length > 0 ? `; ${texts.join(', ')}` : probes.length > 0 ? '; clients noticed nothing' : '';
   }
 
   #fail(pending: PendingExpectation, wrong: string[], code: ScenarioFailure['code'] = 'expectation'): void {

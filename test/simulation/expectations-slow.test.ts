@@ -4,11 +4,12 @@ import { scenarioSchema } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { runScenario } from '../../src/simulation/scenario-run.js';
+import { runConditions } from '../../src/simulation/run-conditions.js';
 
 const VIP = '10.77.0.100';
 
 /** The first step is on line 2. */
-const scenarioWith = (steps: string[], more = '') =>
+const scenarioWith = (steps: string[], more = '', load = '') =>
   parseScenario(
     `steps:
 ${steps.map((step) => `  - { ${step} }`).join('\n')}
@@ -17,7 +18,7 @@ until: 8s
 topology:
   switches: [lan]
   nodes: { alpha: { eth0: lan, eno1.20: lan }, beta: { eth0: lan } }
-  clients: { client: { switch: lan, addresses: [10.77.0.254/24], probes: [${VIP}] } }
+  clients: { client: { switch: lan, addresses: [10.77.0.254/24], probes: [${VIP}]${load} } }
   routes: { alpha: [default via 10.77.0.254 dev eth0] }
 cluster:
   quorum: none
@@ -26,7 +27,7 @@ cluster:
     alpha: { public: { primary: eth0, standby: [eno1.20], address: 10.77.0.1/24 } }
     beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
   packages:
-    web: { nodes: [alpha, beta], resources: [{ address: ${VIP}, net: public, mac: '02:00:5e:00:01:64' }], checks: [{ tcp: 80 }] }
+    web: { nodes: [alpha, beta], resources: [{ address: ${VIP}, net: public, mac: '02:00:5e:00:01:64' }], checks: [{ tcp: 80 }, { command: /check, every: 1s, fall: 4 }] }
 ${more}`,
     'pair.yaml',
   );
@@ -66,23 +67,24 @@ test('every kind of expectation can fail', async () => {
   expect([...Object.keys(WRONG), 'dark', 'within', 'throughout'].sort()).toEqual(kinds.sort());
   const expectations = Object.entries(WRONG).map(([kind, value]) => `at: 4s, expect: { ${kind}: ${value} }`);
   const dark = `at: 3s, expect: { within: 500ms, dark: [${VIP}] }`;
-  const { judged } = await run(
-    dark,
-    ...expectations,
-    'at: 4s, fault: power-off alpha',
-    'at: 4s, fault: power-off beta',
-  );
+  const steps = [dark, ...expectations, 'at: 4s, fault: power-off alpha', 'at: 4s, fault: power-off beta'];
+  const { judged } = await runScenario(scenarioWith(steps, '', `, requests: [${VIP}]`), new SimulatorLab());
   expect(judged.map(({ wrong }) => wrong.length > 0)).toEqual([dark, ...expectations].map(() => true));
 });
 
 const DIES = 'at: 3s, fault: service-off alpha web';
 const STAYS = `${DIES}, expect: { within: 4s, holder: { web: alpha } }`;
+const STAYS_SLOWLY = 'at: 3s, fault: service-off alpha web 2, expect: { holder: { web: alpha } }';
 const ALL_DIE = 'at: 3s, fault: service-off beta web';
 
 test.each([
   { why: 'a condition becomes true', steps: [`${DIES}, expect: { within: 4s, holder: { web: beta }, served: [web] }`] },
   { why: 'a condition is true only until the fault takes effect', steps: [STAYS], failure: /beta answers/ },
   { why: 'a note does not hasten the verdict', steps: [STAYS, 'at: 3010ms, say: wait'], failure: /beta answers/ },
+  { why: 'the last fault takes effect after the default deadline', steps: [STAYS_SLOWLY], failure: /beta answers/ },
+  { why: 'a written deadline is final', steps: [STAYS_SLOWLY.replace('{ holder', '{ within: 2s, holder')] },
+  { why: 'a later step keeps the default deadline', steps: [STAYS_SLOWLY, 'at: 7s, fault: cut alpha.eno1.20'] },
+  { why: 'a note is no later step', steps: [STAYS_SLOWLY, 'at: 7s, say: done'], failure: /beta answers/ },
   { why: 'a condition holds at the next step', steps: [STAYS, 'at: 3010ms, fault: cut alpha.eno1.20'] },
   {
     why: 'a condition returns after the next step',
@@ -135,4 +137,22 @@ test.each(['later: X', 'files: { more: X }'])('the names under "%s" are known', 
   expect(() =>
     scenarioWith(['at: 1s, expect: { programs: { alpha.db: 0 }, dark: [10.77.0.101] }'], more),
   ).not.toThrow();
+});
+
+test('traffic is refused if no client sends any', () => {
+  const text = (client: string) => `title: t
+topology: { switches: [lan], nodes: {}, clients: { client: { switch: lan, addresses: [10.77.0.254/24]${client} } } }
+cluster: {}
+steps: [{ at: 1s, expect: { traffic: { lost: 0 } } }]
+until: 4s`;
+  expect(() => parseScenario(text(''), 't.yaml')).toThrow(/^t.yaml:4:.*"requests" or "sessions"/);
+  expect(() => parseScenario(text(`, sessions: [{ to: ${VIP} }]`), 't.yaml')).not.toThrow();
+});
+
+test('only a written "tcp: true" without a connection causes a warning', () => {
+  const steps = ['at: 1s, say: nothing happens'];
+  expect(scenarioWith(steps).warnings).toBeUndefined();
+  expect(runConditions(scenarioWith(steps, 'always: { tcp: true }'), 'simulator').warnings).toEqual([
+    expect.stringContaining('no client has a TCP connection'),
+  ]);
 });

@@ -6,8 +6,7 @@ import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
 import { clientPortsOf, packagesByAddress, serviceOnPort } from './service-ports.js';
 import type { Packet, ServiceAnswer } from '../wire.js';
-
-const TRY_EVERY_MS: Ms = 500;
+import { PORT_ATTEMPT_EVERY_MS, type PortAttemptReport } from '../../lab.js';
 
 export interface TriedPort extends ServicePort {
   source: string;
@@ -15,6 +14,13 @@ export interface TriedPort extends ServicePort {
   wasAnswered: boolean;
   /** Whether the latest attempt has not been answered. */
   isFailing: boolean;
+  /** The times at which the attempts began that have not been answered in time. */
+  failedAt: Ms[];
+  lastAnsweredAt: Ms;
+}
+
+function destinationOf({ address, port, protocol }: ServicePort): string {
+  return `${address} ${port}/${protocol}`;
 }
 
 export class PortClient {
@@ -32,10 +38,27 @@ export class PortClient {
     return [...this.#tried.values()];
   }
 
+  /**
+   * Returns the results, with times relative to `zero`. A source address that has never been answered is left out if another one
+   * has, because it belongs to a subnet that the server cannot reach.
+   */
+  report(zero: Ms): PortAttemptReport[] {
+    const answered = new Set(this.tried.filter(({ wasAnswered }) => wasAnswered).map(destinationOf));
+    return this.tried
+      .filter((tried) => tried.wasAnswered || !answered.has(destinationOf(tried)))
+      .map(({ address, port, failedAt, lastAnsweredAt }) => ({
+        client: this.#host.name,
+        address,
+        port,
+        failedAt: failedAt.map((at) => at - zero),
+        lastAnsweredAt: lastAnsweredAt - zero,
+      }));
+  }
+
   /** Tries each port twice a second from each address of the client, until the simulation ends. */
   use(addresses: readonly string[]): void {
     for (const address of addresses) this.#forEachPort(address, (pkg, source, port) => this.#try(pkg, source, port));
-    this.#host.sim.clock.after(TRY_EVERY_MS, () => this.use(addresses));
+    this.#host.sim.clock.after(PORT_ATTEMPT_EVERY_MS, () => this.use(addresses));
   }
 
   /** Sends one SYN to each TCP port of the address, and never completes the handshake. */
@@ -55,13 +78,26 @@ export class PortClient {
   }
 
   #try(pkg: Package, source: string, port: ServicePort): void {
-    const key = `${source} ${port.address} ${port.port}/${port.protocol}`;
-    const tried = this.#tried.get(key) ?? { ...port, source, wasAnswered: false, isFailing: true };
+    const key = `${source} ${destinationOf(port)}`;
+    const tried: TriedPort = this.#tried.get(key) ?? {
+      ...port,
+      source,
+      wasAnswered: false,
+      isFailing: true,
+      failedAt: [],
+      lastAnsweredAt: -Infinity,
+    };
     this.#tried.set(key, tried);
+    const begunAt = this.#host.sim.clock.now;
     tried.isFailing = true;
+    tried.failedAt.push(begunAt);
     const request = this.#request(pkg, source, port, (answer) => {
       if (answer === 'refused') return;
       Object.assign(tried, { wasAnswered: true, isFailing: false });
+      if (tried.failedAt.at(-1) === begunAt) {
+        tried.failedAt.pop();
+        tried.lastAnsweredAt = begunAt;
+      }
       if (port.protocol === 'tcp') this.#host.send({ ...request, segment: { ...request.segment!, flag: 'data' } });
     });
     this.#host.send(request);

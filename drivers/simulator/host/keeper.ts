@@ -17,6 +17,7 @@ import type { Clock } from '../clock.js';
 import type { Random } from '../random.js';
 import type { SharedDiskMountTracker } from '../fencing/storage.js';
 import type { HealFault, SimulationEnvironment } from '../wire.js';
+import { ProgramUptime } from './program-uptime.js';
 
 const COMMAND_MS = { from: 2, to: 20 };
 const SIGNAL_MS: Ms = 1;
@@ -32,6 +33,7 @@ export class SimulatedKeeper {
   /** Notifies the invariant checkers that a command is about to run. */
   onRun: (action: RunProgramAction) => void = () => {};
   hadStrays = false;
+  readonly uptime: ProgramUptime;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #records = new Map<string, ProgramRecord>();
@@ -57,6 +59,7 @@ export class SimulatedKeeper {
   #losesRecords = false;
 
   constructor({ clock, storage }: SimulationEnvironment, host: string, random: Random) {
+    this.uptime = new ProgramUptime(host, clock);
     this.#clock = clock;
     this.#storage = storage;
     this.#host = host;
@@ -141,6 +144,7 @@ export class SimulatedKeeper {
   powerOff(): void {
     this.#records.clear();
     this.#alive.clear();
+    this.uptime.endAll();
     this.#restarting.clear();
     this.#heldByContainer.clear();
     this.#storage.powerOff(this.#host);
@@ -161,7 +165,7 @@ export class SimulatedKeeper {
       if (stray.program === run.program) this.#alive.delete(stray);
     this.#records.set(run.id, { run, isTaken: true, ...(action.watch && { watch: true }) });
     if (action.command?.[0]?.endsWith('/Filesystem')) this.#mounting.add(keyOf(run));
-    const { tookMs, failure } = this.#planOutcome(run, run.does);
+    const { tookMs, delayMs, failure } = this.#planOutcome(run, run.does);
     const mounts = run.does === 'start' && this.#mounting.has(keyOf(run));
     // The mount happens late in the command, as it would after a file system check.
     if (mounts)
@@ -169,6 +173,8 @@ export class SimulatedKeeper {
     this.#after(run, SIGNAL_MS, () => {
       // Even a start that fails may leave a process running.
       if (run.does === 'start' && !mounts) this.#alive.add(run);
+      // The start command of a service does not end, so only a fault can keep the service from being up at once.
+      if (run.does === 'start' && action.withinMs === null) this.uptime.begin(run, delayMs);
       this.#report(run, 'begun');
     });
     if (action.withinMs === null) {
@@ -213,13 +219,15 @@ export class SimulatedKeeper {
     return run.kind !== 'systemd' && !this.#mounting.has(keyOf(run));
   }
 
-  #planOutcome(run: ProgramRun, command: string): { tookMs: Ms; failure: string | null } {
-    let tookMs = this.#random.between(COMMAND_MS.from, COMMAND_MS.to);
+  /** `delayMs` is the part of `tookMs` that faults have added. */
+  #planOutcome(run: ProgramRun, command: string): { tookMs: Ms; delayMs: Ms; failure: string | null } {
+    const usualMs = this.#random.between(COMMAND_MS.from, COMMAND_MS.to);
+    let delayMs = 0;
     let failure: string | null = null;
     for (const injected of this.#faults) {
       if (injected.fault === 'program-monitor-hang') {
         const isAffected = injected.package === run.package && injected.nth === run.rank + 1;
-        if (isAffected && command === 'monitor') tookMs = Infinity;
+        if (isAffected && command === 'monitor') delayMs = Infinity;
         continue;
       }
       // An injected monitor delay also affects a probe (`look`), but an injected monitor failure does not, because
@@ -228,9 +236,9 @@ export class SimulatedKeeper {
       if (injected.package !== run.package || injected.command !== affectedCommand) continue;
       if (injected.fault === 'program-fail')
         failure = injected.code === 'killed' ? 'killed 9' : `exited ${injected.code}`;
-      else tookMs += injected.fault === 'program-slow' ? injected.byMs : Infinity;
+      else delayMs += injected.fault === 'program-slow' ? injected.byMs : Infinity;
     }
-    return { tookMs, failure };
+    return { tookMs: usualMs + delayMs, delayMs, failure };
   }
 
   #finish(run: ProgramRun, failure: string | null): void {
@@ -246,6 +254,7 @@ export class SimulatedKeeper {
     if (run.does === 'monitor' && failure === null && isAwaited) run.unitState = 'changing';
     if (run.does === 'look') run.lastLine = start ? 'active' : 'inactive';
     const end = failure ?? `exited ${start || run.unitState ? 0 : this.#exitCodeIfNotRunning(run)}`;
+    if (this.#alive.has(run) && end === 'exited 0') this.uptime.begin(run);
     if (start === run && this.#isKept(run)) this.#report(run, end);
     else this.#report(run, end, 'gone');
   }
@@ -270,6 +279,7 @@ export class SimulatedKeeper {
   #die(start: ProgramRun | undefined): void {
     if (start === undefined) return;
     this.#alive.delete(start);
+    this.uptime.end(start);
     if (this.#watched.delete(start)) {
       this.#exited.add(start);
       // The real watch polls, and notices after half an interval on average.
@@ -287,7 +297,9 @@ export class SimulatedKeeper {
     if (start === undefined || start.kind === 'service' || this.#mounting.has(keyOf(start))) return;
     this.#restarting.set(start, this.#clock.now);
     this.#clock.after(afterMs, () => {
-      if (this.#restarting.delete(start)) this.#alive.add(start);
+      if (!this.#restarting.delete(start)) return;
+      this.#alive.add(start);
+      this.uptime.begin(start);
     });
   }
 
@@ -309,7 +321,10 @@ export class SimulatedKeeper {
 
   /** Ends all processes of the run. */
   #terminate(run: ProgramRun, why: string): void {
-    if (this.#isKept(run)) this.#alive.delete(run);
+    if (this.#isKept(run)) {
+      this.#alive.delete(run);
+      this.uptime.end(run);
+    }
     this.#report(run, why, 'gone');
   }
 

@@ -65,12 +65,12 @@ function faultTable(title: string, cases: readonly AuditCaseResult[], paint: Col
     const remark = remarkText(auditCase, paint);
     const first = `${auditCase.faults.join(' + ')}`;
     if (affected.length === 0) return [[first, '-', paint.good('none'), '', remark]];
-    return affected.map(({ subject, before, after, forGood, needsElection, ...outage }, i) => [
+    return affected.map(({ subject, before, after, forGood, needsElection, downtimeMs }, i) => [
       i === 0 ? first : '',
       subject,
       forGood || after === null
         ? paint.bad('until repaired')
-        : `${formatOutageDuration(outage)}${needsElection ? ' + election' : ''}`,
+        : `${formatOutageDuration({ ms: downtimeMs })}${needsElection ? ' + election' : ''}`,
       after === null
         ? paint.bad('none')
         : after === before

@@ -38,11 +38,11 @@ function assumptionLines({ assumed, differs }: FaultImpactPrediction, paint: Col
 }
 
 function packageTable({ packages, rehearsals }: FaultImpactPrediction, paint: Colorizer): string[] {
-  const rows = packages.map(({ package: name, before, after, outage, needsElection }) => [
+  const rows = packages.map(({ package: name, before, after, downtime, needsElection }) => [
     name,
     before ?? '-',
     needsElection ? 'the next leader' : after.map((node) => node ?? paint.bad('no node')).join(' or '),
-    `${rangeText(outage, rehearsals, paint)}${needsElection ? paint.warn(', plus the election') : ''}`,
+    `${rangeText(downtime, rehearsals, paint)}${needsElection ? paint.warn(', plus the election') : ''}`,
   ]);
   return formatTable(
     [{ title: 'PACKAGE' }, { title: 'BEFORE' }, { title: 'AFTER' }, { title: 'DOWNTIME' }],
@@ -53,10 +53,13 @@ function packageTable({ packages, rehearsals }: FaultImpactPrediction, paint: Co
 
 function deadServiceText({ packages }: FaultImpactPrediction, paint: Colorizer): string[] {
   return packages
-    .filter(({ onDeadService }) => onDeadService)
-    .map(({ package: name }) =>
-      paint.bad(`Package ${name} is down although its address answers, because the service has failed on its node.`),
-    );
+    .filter(({ onDeadService, isUnserved }) => onDeadService ?? isUnserved)
+    .map(({ package: name, onDeadService }) => {
+      const why = onDeadService
+        ? 'the service has failed on its node'
+        : 'a port or a program does not work on its node';
+      return paint.bad(`Package ${name} is down although its address answers, because ${why}.`);
+    });
 }
 
 function electionText({ packages }: FaultImpactPrediction, paint: Colorizer): string[] {
@@ -70,7 +73,7 @@ function electionText({ packages }: FaultImpactPrediction, paint: Colorizer): st
 }
 
 function addressTable({ addresses, rehearsals }: FaultImpactPrediction, paint: Colorizer): string[] {
-  const rows = addresses.map(({ address, node, outage }) => [address, node, rangeText(outage, rehearsals, paint)]);
+  const rows = addresses.map(({ address, node, downtime }) => [address, node, rangeText(downtime, rehearsals, paint)]);
   const lines = formatTable([{ title: 'NODE ADDRESS' }, { title: 'NODE' }, { title: 'DOWNTIME' }], rows, paint.dim);
   return lines.length > 0 ? ['', ...lines] : [];
 }

@@ -4,6 +4,9 @@ import { eventSentence } from '../../render/events/sentence.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
+import type { Ms } from '../../core/input.js';
+import type { PackageDowntime } from '../../simulation/downtime/downtime.js';
+import { formatMilliseconds } from '../../simulation/downtime/wording.js';
 
 function paintLine(what: TimelineLine['what'], text: string, paint: Colorizer): string {
   switch (what) {
@@ -11,6 +14,7 @@ function paintLine(what: TimelineLine['what'], text: string, paint: Colorizer): 
       return paint.bold(text);
     case 'fault':
     case 'outage':
+    case 'downtime':
       return paint.warn(text);
     case 'unmet':
       return paint.bad(text);
@@ -32,6 +36,8 @@ const LABELS: Partial<Record<TimelineLine['what'], string>> = {
   do: 'command',
   heal: 'repair',
   journal: 'event',
+  downtime: 'down',
+  outage: 'pings',
   met: 'ok',
   unmet: 'FAILED',
 };
@@ -42,28 +48,52 @@ export function timelineLineText(line: TimelineLine, paint: Colorizer): string {
   return `${paint.dim(at)}  ${paint.dim((LABELS[line.what] ?? line.what).padEnd(7))} ${paintLine(line.what, text, paint)}`;
 }
 
-/** Formats the outage that each injected fault caused, with one column for each address. */
-function outagePerInjectionTable({ acts, outages }: ScenarioReport, paint: Colorizer): string[] {
+/** Formats the downtime that each step caused and that of the whole run, with one column for each package. */
+function downtimeTable({ acts, downtime }: ScenarioReport, paint: Colorizer): string[] {
+  if (downtime.length === 0) return [];
+  const total = ({ totalMs, wasServed, isDownAtEnd }: PackageDowntime): string => {
+    if (!wasServed) return paint.bad('never served');
+    return isDownAtEnd ? paint.bad(`${durationText(totalMs)}, still down`) : durationText(totalMs);
+  };
+  return formatTable(
+    [{ title: 'DOWNTIME AFTER' }, ...downtime.map((it) => ({ title: it.package, align: 'right' as const }))],
+    [
+      ...acts.map((act) => [
+        act.label,
+        ...act.downtime.map(({ totalMs }, i) => (downtime[i]!.wasServed ? durationText(totalMs) : '-')),
+      ]),
+      ['the whole run', ...downtime.map(total)],
+    ],
+    paint.dim,
+  );
+}
+
+function durationText(ms: Ms): string {
+  return ms === 0 ? '< 5 ms' : formatMilliseconds(ms);
+}
+
+/** Formats the longest ping gap that each step caused, with one column for each address. */
+function pingGapTable({ acts, outages }: ScenarioReport, paint: Colorizer): string[] {
   const probes = outages.map(({ client, address }) => ({ client, address }));
   if (probes.length === 0) return [];
   const clients = new Set(probes.map(({ client }) => client));
   const titles = probes.map(({ client, address }) => (clients.size > 1 ? `${client} ${address}` : address));
   const rows = acts.map(({ label, felt }) => [
     label,
-    ...felt.map(({ longestMs }) => (longestMs === 0 ? '< 5 ms' : `${longestMs.toFixed(1)} ms`)),
+    ...felt.map(({ longestMs }, i) => (outages[i]!.answered === 0 ? '-' : durationText(longestMs))),
   ]);
   return formatTable(
-    [{ title: 'OUTAGE AFTER' }, ...titles.map((title) => ({ title, align: 'right' as const }))],
+    [{ title: 'PING GAP AFTER' }, ...titles.map((title) => ({ title, align: 'right' as const }))],
     rows,
     paint.dim,
   );
 }
 
-function outageTable(report: ScenarioReport, paint: Colorizer): string[] {
+function clientTable(report: ScenarioReport, paint: Colorizer): string[] {
   const rows = report.outages.map(({ client, address, longestMs, sent, answered }) => [
     client,
     address,
-    `${longestMs.toFixed(1)} ms`,
+    answered === 0 ? paint.bad('never answered') : durationText(longestMs),
     `${formatCount(answered)} of ${formatCount(sent)}`,
   ]);
   for (const { client, address, alive, pauseMaxMs } of report.connections) {
@@ -75,7 +105,7 @@ function outageTable(report: ScenarioReport, paint: Colorizer): string[] {
     ]);
   }
   return formatTable(
-    [{ title: 'CLIENT' }, { title: 'ADDRESS' }, { title: 'LONGEST OUTAGE', align: 'right' }, { title: 'ANSWERED' }],
+    [{ title: 'CLIENT' }, { title: 'ADDRESS' }, { title: 'LONGEST GAP', align: 'right' }, { title: 'PINGS ANSWERED' }],
     rows,
     paint.dim,
   );
@@ -91,7 +121,8 @@ export function scenarioVerdictText(report: ScenarioReport, paint: Colorizer, qu
   const head = `${scenario} on ${lab}`;
   if (verdict === 'skipped') return [`${paint.warn('skipped')} ${head}: ${reason ?? 'no reason given'}`];
   const color = verdict === 'passed' ? paint.good : paint.bad;
-  const lines = quiet ? [] : ['', ...outagePerInjectionTable(report, paint), '', ...outageTable(report, paint), ''];
+  const tables = [downtimeTable, pingGapTable, clientTable].map((table) => table(report, paint));
+  const lines = quiet ? [] : ['', ...tables.flatMap((table) => (table.length > 0 ? [...table, ''] : []))];
   if (!quiet && report.twoHolders) lines.push(...splitBrainText(report.twoHolders, paint), '');
   lines.push(`${color(verdict)} ${head} ${paint.dim(`in ${formatTimeSpan(tookMs)}`)}`);
   lines.push(...failures.map((failure) => `  ${paint.bad(failure)}`));

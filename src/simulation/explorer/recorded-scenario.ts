@@ -2,6 +2,7 @@
 import { stringifyPortableYaml } from '../../config/portable-yaml.js';
 import type { Ms } from '../../core/input.js';
 import type { Scenario, ScenarioStep } from '../../../drivers/scenario/scenario.js';
+import { withinMsOf } from '../../../drivers/scenario/scenario.js';
 
 export interface RecordedStep {
   /** The scenario time of the step, in whole milliseconds. */
@@ -85,7 +86,7 @@ export function formatScenarioYaml({
     steps: steps.map(({ at, fault, heal, ask, expect }) => ({
       at: ms(at),
       ...omitEmpty({ fault, heal, ask }),
-      ...(expect && { expect: { within: ms(expect.within), peace: expect.peace } }),
+      ...(expect && { expect: { within: ms(withinMsOf(expect)), peace: expect.peace } }),
     })),
     until: ms(until),
     always: { checkShortcuts, ...(mildFrom !== undefined && { mildFrom: ms(mildFrom) }) },

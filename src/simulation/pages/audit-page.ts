@@ -19,6 +19,7 @@ import {
 import { diagramElementsAffectedBy } from './part.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
 import { renderTopology } from '../../render/charts/topology.js';
+import { outageLabel } from './downtime-labels.js';
 
 /** Returns the audit report as one self-contained HTML page. */
 export function renderAuditReport(audit: AuditResult): string {
@@ -27,7 +28,7 @@ export function renderAuditReport(audit: AuditResult): string {
   const names = setting.nodes.map(({ name }) => name);
   const survived = singles
     .filter((trial) => !revealsSinglePointOfFailure(trial))
-    .flatMap(({ effects }) => effects.map(({ ms }) => ms));
+    .flatMap(({ effects }) => effects.map(({ downtimeMs }) => downtimeMs));
   const longest = Math.max(0, ...survived);
   const drawing = renderTopology({
     title: `Topology of cluster ${cluster}, with its single points of failure`,
@@ -48,7 +49,7 @@ export function renderAuditReport(audit: AuditResult): string {
       },
       { name: 'faults simulated', value: String(tried) },
       {
-        name: 'longest outage with automatic recovery',
+        name: 'longest downtime with automatic recovery',
         value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
       },
     ],
@@ -102,7 +103,7 @@ export function auditTopologyDiagramMarks({
   const downtimes = new Map<string, number>();
   for (const { parts, effects } of singles)
     for (const key of parts.flatMap((part) => toDiagramParts(setting, part)).map(diagramElementKey))
-      downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ ms }) => ms)));
+      downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ downtimeMs }) => downtimeMs)));
   for (const [key, ms] of downtimes)
     if (ms > 0 && !marks.has(key))
       marks.set(key, {
@@ -195,9 +196,9 @@ function trialRow(trial: AuditCaseResult): Markup {
   return markup`<tr><td class="faults">${faults.map((fault) => markup`<div><code>${fault}</code></div>`)}</td><td>${nothing}${lines(({ subject }) => subject)}${twice}</td><td class="number">${lines(longText)}</td><td>${lines(heldText)}</td></tr>`;
 }
 
-function longText({ ms, forGood }: FailureEffect): MarkupContent {
+function longText({ downtimeMs, forGood }: FailureEffect): MarkupContent {
   if (forGood) return markup`<span class="unmet">until repaired</span>`;
-  return ms === 0 ? '< 5 ms' : formatDurationLabel(ms);
+  return outageLabel(downtimeMs);
 }
 
 function heldText({ before, after }: FailureEffect): string {

@@ -5,6 +5,7 @@ import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/nod
 import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../render/charts/lane.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
+import { describeDowntimePeriod } from '../downtime/wording.js';
 
 /** With more virtual IPs than this, the chart shows only one address for each package. */
 const ADDRESSES_MAX = 10;
@@ -44,7 +45,23 @@ export function ownerLanes(
   });
 }
 
-/** Builds the lanes that show each outage as a bar labeled with its length. */
+export function downtimeLanes(downtime: ScenarioReport['downtime']): TimelineLane[] {
+  return downtime.map(({ package: name, periods, totalMs, wasServed }) => ({
+    label: name,
+    detail: `the periods in which clients of package ${name} were not served`,
+    segments: periods.map((period) => ({
+      fromMs: period.fromMs,
+      toMs: period.toMs,
+      tone: 'bad',
+      text: formatDurationLabel(period.toMs - period.fromMs),
+      detail: describeDowntimePeriod(name, period),
+      loud: true,
+    })),
+    sum: !wasServed ? 'never served' : totalMs === 0 ? 'none' : `total ${formatDurationLabel(totalMs)}`,
+  }));
+}
+
+/** Builds the lanes that show each ping gap as a bar labeled with its length. */
 export function outageLanes(outages: ScenarioReport['outages']): TimelineLane[] {
   const several = new Set(outages.map(({ client }) => client)).size > 1;
   return outages.map(({ client, address, gaps, longestMs, answered, sent }) => ({
@@ -57,7 +74,7 @@ export function outageLanes(outages: ScenarioReport['outages']): TimelineLane[] 
         toMs,
         tone: 'bad',
         text,
-        detail: `${client} could not reach ${address} for ${text}`,
+        detail: `${client} got no ping reply from ${address} for ${text}`,
         loud: true,
       };
     }),

@@ -3,7 +3,7 @@ import type { ScenarioReport } from '../report.js';
 import { markup, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
-import { formatDurationLabel } from '../../render/charts/format-time.js';
+import { longestPingGapLabel, worstDowntimeLabel } from './downtime-labels.js';
 
 export interface IndexedScenarioRun {
   report: ScenarioReport;
@@ -23,7 +23,8 @@ export function renderScenarioIndex(runs: readonly IndexedScenarioRun[]): string
     { title: 'description' },
     { title: 'run on' },
     { title: 'result' },
-    { title: 'longest outage', number: true },
+    { title: 'downtime', number: true },
+    { title: 'longest ping gap', number: true },
   ];
   const sorted = [...runs].sort(
     (a, b) => Number(b.report.verdict === 'failed') - Number(a.report.verdict === 'failed'),
@@ -42,9 +43,9 @@ export function renderScenarioIndex(runs: readonly IndexedScenarioRun[]): string
 }
 
 function runRow({ report, file }: IndexedScenarioRun): Markup {
-  const { scenario, title, lab, verdict, reason, outages } = report;
-  const longest = Math.max(0, ...outages.map(({ longestMs }) => longestMs));
-  const outage = outages.length === 0 ? '' : longest === 0 ? '< 5 ms' : formatDurationLabel(longest);
+  const { scenario, title, lab, verdict, reason, downtime, outages } = report;
+  const down = downtime.length === 0 ? '' : worstDowntimeLabel(downtime);
+  const gap = outages.length === 0 ? '' : longestPingGapLabel(outages);
   const description = reason === undefined ? title : `${title} (${reason})`;
-  return markup`<tr><td><a href="${encodeURI(file)}">${scenario}</a></td><td>${description}</td><td>${lab}</td><td><span class="verdict ${TONES[verdict]}">${verdict}</span></td><td class="number">${outage}</td></tr>`;
+  return markup`<tr><td><a href="${encodeURI(file)}">${scenario}</a></td><td>${description}</td><td>${lab}</td><td><span class="verdict ${TONES[verdict]}">${verdict}</span></td><td class="number">${down}</td><td class="number">${gap}</td></tr>`;
 }

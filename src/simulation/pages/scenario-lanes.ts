@@ -3,14 +3,15 @@ import type { Ms } from '../../core/input.js';
 import type { ScenarioReport } from '../report.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import { findDaemonDowntimePeriods } from './absence.js';
-import { coordinatorLane, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
+import { coordinatorLane, downtimeLanes, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
 import type { LaneGroup } from '../../render/charts/lane.js';
 import { buildNodeLaneGroup } from '../../render/charts/node-lanes.js';
 import { colorNameForNode, type PaletteColorName } from '../../render/html/palette.js';
 import { buildFaultPeriods, type FaultPeriod } from './part.js';
 
 /** The data that is charted, from either a scenario run or a replay. */
-export type ChartInput = Pick<ScenarioReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'>;
+export type ChartInput = Pick<ScenarioReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'> &
+  Partial<Pick<ScenarioReport, 'downtime'>>;
 
 export interface ChartLanes {
   fromMs: Ms;
@@ -53,7 +54,8 @@ export function buildLanes(
   const cluster = [coordinatorLane(journal, away, toneOf, endedAt), votersLane(journal, endedAt)];
   const groups: LaneGroup[] = [
     { title: 'Active node', lanes: ownerLanes(input, toneOf, holdsKnownToMs), away: [] },
-    { title: 'Outages', lanes: outageLanes(input.outages), away: [] },
+    { title: 'Downtime', lanes: downtimeLanes(input.downtime ?? []), away: [] },
+    { title: 'Ping gaps', lanes: outageLanes(input.outages), away: [] },
     { title: 'Cluster', lanes: cluster.filter(({ segments }) => segments.length > 0), away: [] },
     ...setting.nodes.map((node) =>
       buildNodeLaneGroup(

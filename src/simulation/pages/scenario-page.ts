@@ -15,6 +15,7 @@ import { buildFaultMarks } from './part.js';
 import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
 import { renderTimeline } from './timeline.js';
 import { renderTopology } from '../../render/charts/topology.js';
+import { longestPingGapLabel, outageLabel, worstDowntimeLabel } from './downtime-labels.js';
 
 type Act = ScenarioReport['acts'][number];
 
@@ -65,35 +66,27 @@ const TONE_OF_VERDICT: Record<ScenarioReport['verdict'], PaletteColorName> = {
   skipped: 'warn',
 };
 
-function factsOf({
-  scenario,
-  verdict,
-  outages,
-  holds,
-  twoHolders,
-  judged,
-  endedAt,
-  acts,
-}: ScenarioReport): SummaryFact[] {
+function factsOf(report: ScenarioReport): SummaryFact[] {
+  const { scenario, verdict, downtime, outages, holds, twoHolders, judged, endedAt, acts } = report;
   // A what-if prediction has no expectations, so it has no pass or fail result.
   const facts: SummaryFact[] =
     scenario === WHAT_IF_SCENARIO_NAME ? [] : [{ name: 'result', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
   if (verdict === 'skipped') return facts;
+  if (downtime.length > 0)
+    facts.push({
+      name: downtime.length > 1 ? 'most downtime of a package' : 'downtime',
+      value: worstDowntimeLabel(downtime),
+    });
   const met = judged.filter(({ wrong }) => wrong.length === 0).length;
-  // Count only virtual IPs if there are any, because a dead node's own address is always down with it.
-  const served = outages.filter(({ address }) => holds.some((one) => one.address === address));
-  const counted = served.length > 0 ? served : outages;
-  const longest = Math.max(0, ...counted.map(({ longestMs }) => longestMs));
   facts.push(
     { name: 'length', value: `${(endedAt / 1000).toFixed(1)} s` },
     { name: 'steps', value: String(acts.length) },
   );
   if (judged.length > 0) facts.push({ name: 'expectations met', value: `${met} of ${judged.length}` });
+  // Count only virtual IPs if there are any, because a dead node's own address is always down with it.
+  const virtual = outages.filter(({ address }) => holds.some((one) => one.address === address));
   if (outages.length > 0)
-    facts.push({
-      name: served.length > 0 ? 'longest outage of a service' : 'longest outage',
-      value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
-    });
+    facts.push({ name: 'longest ping gap', value: longestPingGapLabel(virtual.length > 0 ? virtual : outages) });
   if (twoHolders)
     facts.push({
       name: 'split brain',
@@ -119,14 +112,15 @@ const CHART_LEGEND = markup`<figcaption>The flags mark the steps: pointed for a 
 
 /** Renders a table of the steps, each with its effect on clients and the result of its expectation. */
 function actTable(report: ScenarioReport, lanes: ScenarioLanes): Markup {
-  const { acts, outages, timeline } = report;
+  const { acts, downtime, outages, timeline } = report;
   const clients = new Set(outages.map(({ client }) => client));
   const columns = [
     { title: 'no.' },
     { title: 'time', number: true },
     { title: 'step' },
+    ...downtime.map((it) => ({ title: `downtime of ${it.package}`, number: true })),
     ...outages.map(({ client, address }) => ({
-      title: clients.size > 1 ? `downtime of ${address} for ${client}` : `downtime of ${address}`,
+      title: clients.size > 1 ? `ping gap of ${address} for ${client}` : `ping gap of ${address}`,
       number: true,
     })),
     { title: 'expectation' },
@@ -145,10 +139,13 @@ function actTable(report: ScenarioReport, lanes: ScenarioLanes): Markup {
 }
 
 function actRow(report: ScenarioReport, lanes: ScenarioLanes, act: Act, i: number): Markup {
-  const missed = report.outages.map(({ gaps }) => {
-    const longest = longestFrom(gaps, act.at, report.acts.find(({ at }) => at > act.at)?.at ?? Infinity);
-    return markup`<td class="number">${longest === 0 ? '< 5 ms' : formatDurationLabel(longest)}</td>`;
-  });
+  const nextAt = report.acts.find(({ at }) => at > act.at)?.at ?? Infinity;
+  const missed = [
+    ...act.downtime.map(({ totalMs }, n) => (report.downtime[n]!.wasServed ? outageLabel(totalMs) : 'never served')),
+    ...report.outages.map(({ gaps, answered }) =>
+      answered === 0 ? 'never answered' : outageLabel(longestFrom(gaps, act.at, nextAt)),
+    ),
+  ].map((text) => markup`<td class="number">${text}</td>`);
   const judged = report.judged.filter(({ from, label }) => from === act.at && label === act.what);
   const verdicts = judged.map(({ at, wrong }) =>
     wrong.length === 0
@@ -176,7 +173,9 @@ function zoomViewForStep(report: ScenarioReport, lanes: ScenarioLanes, act: Act,
   const limit = Math.min(report.acts[i + 1]?.at ?? report.endedAt, act.at + ZOOM_MAX_MS);
   const moments = [
     ...significantEventTimes(lanes).filter((at) => at >= act.at && at < limit),
-    ...report.outages.flatMap(({ gaps }) => gaps.map(({ toMs }) => toMs)).filter((at) => at > act.at && at < limit),
+    ...[...report.downtime.flatMap(({ periods }) => periods), ...report.outages.flatMap(({ gaps }) => gaps)]
+      .map(({ toMs }) => toMs)
+      .filter((at) => at > act.at && at < limit),
   ];
   if (moments.length === 0) return null;
   const title = `${report.scenario}, step ${i + 1}: ${act.what}`;
@@ -187,13 +186,13 @@ function clientTable({ outages, connections }: ScenarioReport): Markup {
   const columns = [
     { title: 'client' },
     { title: 'address' },
-    { title: 'longest outage', number: true },
-    { title: 'answered', number: true },
+    { title: 'longest gap', number: true },
+    { title: 'pings answered', number: true },
   ];
   const rows = [
     ...outages.map(
       ({ client, address, longestMs, answered, sent }) =>
-        markup`<tr><td>${client}</td><td>${address}</td><td class="number">${longestMs === 0 ? '< 5 ms' : formatDurationLabel(longestMs)}</td><td class="number">${answered} of ${sent}</td></tr>`,
+        markup`<tr><td>${client}</td><td>${address}</td><td class="number">${answered === 0 ? 'never answered' : outageLabel(longestMs)}</td><td class="number">${answered} of ${sent}</td></tr>`,
     ),
     ...connections.map(
       ({ client, address, alive, pauseMaxMs }) =>

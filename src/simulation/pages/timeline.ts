@@ -11,7 +11,8 @@ const LINE_LABELS: Record<TimelineLine['what'], string> = {
   journal: 'event',
   met: 'ok',
   unmet: 'failed',
-  outage: 'outage',
+  outage: 'pings',
+  downtime: 'down',
 };
 
 export function renderTimeline(lines: readonly TimelineLine[]): Markup {

@@ -19,6 +19,8 @@ export interface FailureEffect {
   after: string | null;
   /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
   ms: Ms;
+  /** The length of all outages together. */
+  downtimeMs: Ms;
   forGood: boolean;
   /**
    * This is set if the package stays down until the service's own software elects a new leader. The other fields assume
@@ -79,11 +81,12 @@ function effectsOf(
   const dead = cluster.nodes.length > 1 ? parts.flatMap(({ kind, name }) => (kind === 'node' ? [name] : [])) : [];
   return addresses
     .filter(({ node }) => !dead.includes(node))
-    .map(({ address, node, ms, forGood }) => ({
+    .map(({ address, node, ms, downtimeMs, forGood }) => ({
       subject: address,
       before: node,
       after: forGood ? null : node,
       ms,
+      downtimeMs,
       forGood,
     }));
 }

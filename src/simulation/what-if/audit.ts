@@ -111,7 +111,7 @@ function buildFaultPairs(parts: readonly FailableComponent[]): AuditCase[] {
 
 /** Returns a sort key that ranks harmful cases first, and then longer outages. */
 function severity(trial: AuditCaseResult): number {
-  const longest = Math.max(0, ...trial.effects.map(({ ms }) => ms));
+  const longest = Math.max(0, ...trial.effects.map(({ downtimeMs }) => downtimeMs));
   return (revealsSinglePointOfFailure(trial) ? 1e9 : 0) + longest;
 }
 

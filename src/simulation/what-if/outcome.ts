@@ -2,14 +2,16 @@
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ScenarioReport } from '../report.js';
-import { deadServiceOutage, serviceFailureTimes } from './dead-service.js';
+import { sumUpDowntime, totalLength } from '../downtime/downtime.js';
+import type { Interruption } from '../downtime/interruptions.js';
 import { translatedAddresses } from './routing.js';
-import type { SimulationResult } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
 
 export interface Outage {
   /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
   ms: Ms;
+  /** The length of all outages together. */
+  downtimeMs: Ms;
   /** Whether the outage still lasted at the end of the run. */
   forGood: boolean;
 }
@@ -20,6 +22,8 @@ export interface PackageOutcome extends Outage {
   after: string | null;
   /** It is set if the package ends on a node where its service has failed. */
   onDeadService?: true;
+  /** It is set if the package's addresses answer at the end, but its ports or programs do not serve the clients. */
+  isUnserved?: true;
 }
 
 /** The outcome for a stationary address, which is a node's own address. */
@@ -47,10 +51,13 @@ const PROBED_EVERY_MS: Ms = 2;
  */
 const ANSWERED_MS: Ms = 60;
 
+/** Attempts on a port that have failed for a shorter time at the end of the run may be random loss. */
+const PORT_DOWN_MS: Ms = 3000;
+
 /** With `skipsDeadServices`, a package whose service had failed before the faults is judged by its addresses alone. */
 export function computeOutcome(
   situation: WhatIfClusterInput,
-  { report, fromMs }: SimulationResult,
+  { report, fromMs }: { report: ScenarioReport; fromMs: Ms },
   { skipsDeadServices = false } = {},
 ): SimulationOutcome {
   const { cluster } = situation;
@@ -64,21 +71,22 @@ export function computeOutcome(
       const { name } = it;
       const own = floating.filter((one) => one.package === name).map(({ id }) => id);
       own.push(...translatedAddresses(cluster, it));
-      const outages = own.map((address) =>
-        probed.has(address) ? probedOutage(report, address, fromMs) : unprobedOutage(report, address, fromMs),
-      );
-      const before = ownerAt(report, own, fromMs);
       const after = report.holders[name] ?? null;
-      const failedAt = serviceFailureTimes(situation, report, it);
-      if (skipsDeadServices && failedAt.get(before ?? '') === -Infinity) failedAt.clear();
-      outages.push(deadServiceOutage(report, own[0], failedAt, fromMs));
+      const all = report.downtime.find((downtime) => downtime.package === name)?.interruptions ?? [];
+      const interruptions = interruptionsByFaults(all, fromMs, skipsDeadServices);
+      const bounds = { fromMs: fromMs - PROBED_EVERY_MS, toMs: report.endedAt };
+      const { longestMs, totalMs } = sumUpDowntime(interruptions, bounds, report.lab);
+      const lasting = lastingCauses(interruptions, report.endedAt);
+      const isUnserved = lasting.length > 0 && !lasting.includes('address') && !lasting.includes('service');
       return {
         package: name,
-        before,
+        before: ownerAt(report, own, fromMs),
         after,
-        ms: Math.max(...outages.map(({ ms }) => ms)),
-        forGood: outages.some(({ forGood }) => forGood),
-        ...(own.length > 0 && failedAt.has(after ?? '') && { onDeadService: true as const }),
+        ms: longestMs,
+        downtimeMs: totalMs,
+        forGood: lasting.length > 0,
+        ...(lasting.includes('service') && { onDeadService: true as const }),
+        ...(isUnserved && { isUnserved: true as const }),
       };
     }),
     addresses: stationary
@@ -91,6 +99,31 @@ export function computeOutcome(
   };
 }
 
+/**
+ * Leaves out the interruptions that began before the first fault, because they have another cause. A service that was already dead
+ * counts from the fault on.
+ */
+export function interruptionsByFaults(
+  interruptions: readonly Interruption[],
+  fromMs: Ms,
+  skipsDeadServices: boolean,
+): Interruption[] {
+  const recent = interruptions.filter(({ toMs }) => toMs > fromMs);
+  const isNew = (interruption: Interruption): boolean => interruption.fromMs >= fromMs - PROBED_EVERY_MS;
+  const dead = recent.filter((it) => it.cause === 'service' && !isNew(it));
+  if (skipsDeadServices && dead.length > 0) return recent.filter((it) => it.cause === 'address' && isNew(it));
+  return [...recent.filter(isNew), ...dead.map((it) => ({ ...it, fromMs }))];
+}
+
+/** Returns the causes of the interruptions that are still in progress when the run ends. */
+export function lastingCauses(interruptions: readonly Interruption[], endedAt: Ms): Interruption['cause'][] {
+  return interruptions
+    .filter(
+      ({ cause, fromMs, toMs }) => toMs >= endedAt - OPEN_MS && (cause !== 'port' || toMs - fromMs > PORT_DOWN_MS),
+    )
+    .map(({ cause }) => cause);
+}
+
 function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outage {
   const gaps = report.outages
     .filter((one) => one.address === address)
@@ -99,24 +132,9 @@ function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outa
     .filter((gap) => gap.toMs > fromMs && gap.fromMs >= fromMs - PROBED_EVERY_MS);
   return {
     ms: gaps.reduce((longest, gap) => Math.max(longest, gap.toMs - gap.fromMs), 0),
+    downtimeMs: totalLength(gaps),
     forGood: gaps.some((gap) => gap.toMs >= report.endedAt - OPEN_MS),
   };
-}
-
-/** Returns the outage of an address that no client pings, measured as the time in which no node answered for it. */
-function unprobedOutage({ holds, endedAt }: ScenarioReport, address: string, fromMs: Ms): Outage {
-  const answered = holds
-    .filter((one) => one.address === address && one.toMs >= fromMs - ANSWERED_MS)
-    .sort((a, b) => a.fromMs - b.fromMs);
-  if (answered.length === 0) return { ms: 0, forGood: false };
-  let until = answered[0]!.toMs;
-  let longest = 0;
-  for (const hold of answered) {
-    longest = Math.max(longest, hold.fromMs - until);
-    until = Math.max(until, hold.toMs);
-  }
-  const forGood = endedAt - until > ANSWERED_MS;
-  return { ms: forGood ? Math.max(longest, endedAt - until) : longest, forGood };
 }
 
 function ownerAt({ holds }: ScenarioReport, addresses: readonly string[], at: Ms): string | null {

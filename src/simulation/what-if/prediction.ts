@@ -9,7 +9,7 @@ import { validateUserFault, type TimedFault } from './user-faults.js';
 import { SimulationError } from './fault-error.js';
 import { isQualityAlarm } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
-import { computeOutcome, type SimulationOutcome } from './outcome.js';
+import { computeOutcome, type Outage, type SimulationOutcome } from './outcome.js';
 import { simulateFaults, type SimulationResult } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
 
@@ -39,18 +39,22 @@ export interface FaultImpactPrediction {
   /**
    * The result for each package. `after` lists several nodes if the runs ended differently, and null means no node.
    * With `needsElection`, the package stays down until other software elects a new leader, and `after` and `outage`
-   * assume that this happens at once. With `onDeadService`, it ends on a node where its service has failed.
+   * assume that this happens at once. With `onDeadService`, it ends on a node where its service has failed. With `isUnserved`,
+   * its addresses answer at the end, but its ports or programs do not serve the clients.
    */
   packages: {
     package: string;
     before: string | null;
     after: (string | null)[];
+    /** The length of all outages together, and that of the longest one. */
+    downtime: OutageRange;
     outage: OutageRange;
     needsElection?: true;
     onDeadService?: true;
+    isUnserved?: true;
   }[];
   /** The stationary addresses that became unreachable. */
-  addresses: { address: string; node: string; outage: OutageRange }[];
+  addresses: { address: string; node: string; downtime: OutageRange; outage: OutageRange }[];
   twoHolders: SimulationOutcome['twoHolders'];
   /** The full report of the first simulation run. Its clock starts before the first fault. */
   drill: ScenarioReport;
@@ -105,15 +109,16 @@ export async function predictFaultImpact(
       package: name,
       before,
       after: [...new Set(outcomes.map((outcome) => outcome.packages[i]!.after))],
-      outage: outageRange(outcomes.map((outcome) => outcome.packages[i]!)),
+      ...outageRanges(outcomes.map((outcome) => outcome.packages[i]!)),
       ...(runs.some(({ elections }) => elections?.includes(name)) && { needsElection: true as const }),
       ...(outcomes.some(({ packages }) => packages[i]!.onDeadService) && { onDeadService: true as const }),
+      ...(outcomes.some(({ packages }) => packages[i]!.isUnserved) && { isUnserved: true as const }),
     })),
     addresses: outcomes[0]!.addresses
       .map(({ address, node: owner }, i) => ({
         address,
         node: owner,
-        outage: outageRange(outcomes.map((outcome) => outcome.addresses[i]!)),
+        ...outageRanges(outcomes.map((outcome) => outcome.addresses[i]!)),
       }))
       .filter(({ outage }) => outage.mostMs > 0),
     twoHolders: outcomes.flatMap(({ twoHolders }) => twoHolders),
@@ -128,13 +133,16 @@ function reassignmentAssumptions(faults: readonly TimedFault[]): string[] {
   ];
 }
 
-function outageRange(outages: readonly { ms: Ms; forGood: boolean }[]): OutageRange {
-  const lengths = outages.map(({ ms }) => ms);
-  return {
+function outageRanges(outages: readonly Outage[]): { downtime: OutageRange; outage: OutageRange } {
+  const rangeOf = (lengths: readonly Ms[]): OutageRange => ({
     ms: lengths[0]!,
     leastMs: Math.min(...lengths),
     mostMs: Math.max(...lengths),
     forGood: outages.filter(({ forGood }) => forGood).length,
+  });
+  return {
+    downtime: rangeOf(outages.map(({ downtimeMs }) => downtimeMs)),
+    outage: rangeOf(outages.map(({ ms }) => ms)),
   };
 }
 
@@ -149,7 +157,7 @@ function buildTimeline(
   const relevant = report.timeline.filter(
     ({ at, what, entry }) =>
       at >= fromMs &&
-      ((what === 'outage' && at < report.endedAt - 1) ||
+      (((what === 'outage' || what === 'downtime') && at < report.endedAt - 1) ||
         what === 'unmet' ||
         (entry !== undefined && (!hasTrait(entry, 'routine') || isQualityAlarm(entry)))),
   );

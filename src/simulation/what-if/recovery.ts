@@ -7,6 +7,11 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/input.js';
+import { programTimeoutMs } from '../../core/placement/programs.js';
+import { programsOfPackage } from '../../core/takeover/program/stack.js';
+import { measureDowntime } from '../downtime/downtime.js';
+import { interruptionsByFaults, lastingCauses } from './outcome.js';
+import { maxHealthCheckDetectionMs } from './reproduce-state.js';
 
 /** The faults that take full effect at once and then stay unchanged, unlike a restart or random packet loss. */
 const STEADY_FAULTS: readonly Fault['fault'][] = [
@@ -60,4 +65,30 @@ export function hasRecovered(lab: SimulatorLab, { nodes, packages }: Cluster, fr
           answered === 0 || beyondRepair.includes(address) || gaps.every(({ toMs }) => toMs < now),
       )
   );
+}
+
+/** Returns whether the clients of each package are served, unless that had ended before the faults. */
+export function isServedAgain(lab: SimulatorLab, fromMs: Ms, harmless: readonly Fault[]): boolean {
+  return measureDowntime(lab, lab.scenario, harmless).every(
+    ({ interruptions }) => lastingCauses(interruptionsByFaults(interruptions, fromMs, true), lab.now()).length === 0,
+  );
+}
+
+/**
+ * Returns the time that faults of a service need in addition to that for detecting a dead node. With the default settings, a health
+ * check or a monitor takes longer than the cluster does.
+ */
+export function serviceRecoveryMs(cluster: Cluster, steps: Scenario['steps']): Ms {
+  const faults = steps.flatMap(({ fault }) => (fault === undefined ? [] : parseFault(fault)));
+  const checksMs = faults.some(({ fault }) => fault === 'service-off') ? maxHealthCheckDetectionMs(cluster) : 0;
+  return checksMs + faults.reduce((sum, fault) => sum + programRecoveryMs(cluster, fault), 0);
+}
+
+function programRecoveryMs(cluster: Cluster, fault: Fault): Ms {
+  if (!fault.fault.startsWith('program-') || !('package' in fault)) return 0;
+  const programs = programsOfPackage(cluster, fault.package);
+  if (fault.fault === 'program-slow') return fault.byMs * programs.length;
+  if (fault.fault === 'program-restart') return fault.afterMs;
+  if (fault.fault !== 'program-hang') return Math.max(0, ...programs.map(({ everyMs }) => everyMs));
+  return programs.reduce((sum, program) => sum + programTimeoutMs(program, fault.command), 0);
 }

@@ -10,7 +10,7 @@ import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/disk-test.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
 import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
 import { presentPortFaults, toPortFaults } from './bonds.js';
@@ -124,6 +124,13 @@ export function faultsToReproduce({ deviations, bondPorts = [] }: WhatIfClusterI
 
 export function failingCheckFault({ node, package: name, nth }: FailingCheck): string {
   return `service-off ${node} ${name} ${nth}`;
+}
+
+/** A replica fails its leader check, and a weighted check may never have passed, although the service works. */
+export function harmlessFaultsOf({ deviations }: WhatIfClusterInput): Fault[] {
+  return deviations.failingChecks
+    .filter(({ kind, isUnverified }) => kind === 'leader' || isUnverified)
+    .map((check) => parseFault(failingCheckFault(check)));
 }
 
 /** Returns how long the checks of the cluster take at most to notice a change, and priorities to act on it. */

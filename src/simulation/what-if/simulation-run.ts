@@ -22,10 +22,11 @@ import {
   reproduceClusterState,
   failingCheckFault,
   faultsToReproduce,
+  harmlessFaultsOf,
   maxHealthCheckDetectionMs,
 } from './reproduce-state.js';
 import { toLabFaults, transientFaultDurationMs, type TimedFault } from './user-faults.js';
-import { hasRecovered, isQuiet, steadyFrom } from './recovery.js';
+import { hasRecovered, isQuiet, isServedAgain, serviceRecoveryMs, steadyFrom } from './recovery.js';
 import { isBadLinkHandled, qualityObservationMs } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
@@ -84,11 +85,6 @@ export function buildWhatIfScenario(
     toLabFaults(situation, targets, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
   );
   const last = Math.max(0, ...timedFaults.map(({ at, fault }) => at + transientFaultDurationMs(parseFault(fault))));
-  // Allow extra time if a fault stops a service. With the default settings, a health check takes longer to notice that
-  // than the cluster takes to notice a dead node.
-  const checksMs = steps.some(({ fault }) => fault.startsWith('service-off'))
-    ? maxHealthCheckDetectionMs(situation.cluster)
-    : 0;
   const always = scenarioSchema.shape.always.parse({ tcp: false });
   return {
     fromMs,
@@ -106,7 +102,12 @@ export function buildWhatIfScenario(
       steps: steps.filter(
         ({ fault }, i) => !isAlreadyActive(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
       ),
-      until: fromMs + last + checksMs + qualityObservationMs(steps) + horizonMs(situation.cluster, false),
+      until:
+        fromMs +
+        last +
+        serviceRecoveryMs(situation.cluster, steps) +
+        qualityObservationMs(steps) +
+        horizonMs(situation.cluster, false),
       always,
     },
   };
@@ -198,11 +199,14 @@ async function simulateOnce(
   const steadyAt = steadyFrom(cluster, scenario);
   const briefEnd = scenario.until - horizonMs(cluster, false) + horizonMs(cluster, options.brief ?? false);
   if (options.lab !== undefined) scenario.until = briefEnd;
+  const harmlessFaults = harmlessFaultsOf(situation);
   const isOver = (): boolean =>
     (simulator.now() >= briefEnd || isQuiet(simulator, cluster, steadyAt) || isBadLinkHandled(simulator, scenario)) &&
-    hasRecovered(simulator, cluster, fromMs);
+    hasRecovered(simulator, cluster, fromMs) &&
+    isServedAgain(simulator, fromMs, harmlessFaults);
   const runReport = await runScenario(scenario, options.lab ?? simulator, {
     ...(options.lab === undefined && { isOver, splitBrainOnly: true }),
+    harmlessFaults,
     arrange: async (lab) => void differs.push(...(await reproduceClusterState(lab, situation))),
     ...(signal && { signal }),
   });

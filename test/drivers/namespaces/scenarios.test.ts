@@ -4,6 +4,7 @@ import { planCabling } from '../../../drivers/namespaces/wiring.js';
 import { parseRoute } from '../../../drivers/route-text.js';
 import { listScenarios, loadScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
+import { withinMsOf } from '../../../drivers/scenario/scenario.js';
 
 const names = listScenarios();
 const scenarios = names.map(loadScenario);
@@ -48,7 +49,7 @@ describe('the scenarios that ship with baton', () => {
       for (const line of Object.values(topology.routes).flat())
         expect(parseRoute(line).nic).toMatch(/^(eth|bond|team)/);
       for (const { at, expect: expected } of scenario.steps)
-        expect(at + (expected?.within ?? 0)).toBeLessThanOrEqual(scenario.until);
+        expect(at + (expected ? withinMsOf(expected) : 0)).toBeLessThanOrEqual(scenario.until);
       const probed = Object.values(topology.clients).flatMap((client) => client.probes);
       const asked = [
         ...Object.keys(scenario.always.outage),

@@ -110,7 +110,8 @@ describe.skipIf(program === undefined)(
       const figure = page.locator('figure .chart').first();
       expect(await figure.locator('.labels .group').allTextContents()).toEqual([
         'Active node',
-        'Outages',
+        'Downtime',
+        'Ping gaps',
         'Cluster',
         'alpha',
         'beta',

@@ -27,7 +27,8 @@ describe('the report of a scenario run', () => {
     ['the verdict', 'failed'],
     ['what failed', `power-off alpha: ${HOSTILE_HTML}`],
     ['expectations met', 'expectations met 1 of 2'],
-    ['the longest outage', 'longest outage of a service 1012 ms'],
+    ['the downtime first', 'result failed downtime 1019 ms'],
+    ['the ping figure as such', 'longest ping gap 1012 ms'],
     ['an outage with its duration', '7.0 ms'],
     ['a lane of a NIC', 'eth1, standby'],
     ['a role', 'coordinator, term 1'],
@@ -109,7 +110,7 @@ describe('recordings', () => {
   });
 
   it('the HTML report of a replay omits client outages and dry-run commands', () => {
-    expect(text).not.toMatch(/Outages|downtime of|package move web --to alpha/);
+    expect(text).not.toMatch(/Downtime|Ping gaps|downtime of|package move web --to alpha/);
   });
 
   it('the HTML report of a replay marks failed components with the number of the change', () => {
@@ -143,7 +144,7 @@ describe('recordings', () => {
 
 describe('an audit', () => {
   function trial(parts: AuditCaseResult['parts'], fault: string, ms: number, forGood: boolean): AuditCaseResult {
-    const effect = { subject: 'web', before: 'alpha', after: forGood ? null : 'beta', ms, forGood };
+    const effect = { subject: 'web', before: 'alpha', after: forGood ? null : 'beta', ms, downtimeMs: ms, forGood };
     return { parts, faults: [fault], effects: [effect], twoHolders: [], rerouted: [], trouble: [] };
   }
   const { setting } = sampleRunReport();
@@ -228,7 +229,7 @@ describe('an audit', () => {
       'until repaired',
       'beta (was alpha)',
       'one switch',
-      'longest outage with automatic recovery 960 ms',
+      'longest downtime with automatic recovery 960 ms',
     ])
       expect(text).toContain(words);
     expect(textOf(renderAuditReport({ ...audit, findings: [] }))).toContain('single points of failure none');

@@ -68,6 +68,21 @@ export function sampleRunReport(): ScenarioReport {
       { at: 4500, what: 'met', text: 'cut alpha.eth0: as expected' },
       { at: 9900, what: 'unmet', text: `power-off alpha: ${HOSTILE_HTML}` },
     ],
+    downtime: [
+      {
+        package: 'web',
+        totalMs: 1019,
+        longestMs: 1012,
+        periods: [
+          { fromMs: 4000, toMs: 4007, causes: ['address'] },
+          { fromMs: 7999, toMs: 9011, causes: ['address'] },
+        ],
+        isDownAtEnd: false,
+        startupMs: 110,
+        wasServed: true,
+        interruptions: [],
+      },
+    ],
     outages: [
       {
         ...probe,
@@ -84,20 +99,36 @@ export function sampleRunReport(): ScenarioReport {
     connections: [{ client: 'client', address: '10.77.0.1', alive: false, pauseMaxMs: 4012 }],
     twoHolders: { totalMs: 0, overlaps: [] },
     acts: [
-      { at: 4000, kind: 'fault', what: 'cut alpha.eth0', label: 'cut alpha.eth0', felt: [{ ...probe, longestMs: 7 }] },
+      {
+        at: 4000,
+        kind: 'fault',
+        what: 'cut alpha.eth0',
+        label: 'cut alpha.eth0',
+        downtime: [{ package: 'web', totalMs: 7 }],
+        felt: [{ ...probe, longestMs: 7 }],
+      },
       {
         at: 6000,
         kind: 'heal',
         what: 'cut alpha.eth0',
         label: 'heal: cut alpha.eth0',
+        downtime: [{ package: 'web', totalMs: 0 }],
         felt: [{ ...probe, longestMs: 0 }],
       },
-      { at: 7000, kind: 'do', what: `alpha: ${HOSTILE_HTML}`, label: HOSTILE_HTML, felt: [{ ...probe, longestMs: 0 }] },
+      {
+        at: 7000,
+        kind: 'do',
+        what: `alpha: ${HOSTILE_HTML}`,
+        label: HOSTILE_HTML,
+        downtime: [{ package: 'web', totalMs: 0 }],
+        felt: [{ ...probe, longestMs: 0 }],
+      },
       {
         at: 8000,
         kind: 'fault',
         what: 'power-off alpha',
         label: 'power-off alpha',
+        downtime: [{ package: 'web', totalMs: 1012 }],
         felt: [{ ...probe, longestMs: 1012 }],
       },
     ],

@@ -1,22 +1,54 @@
 import { expect, it } from 'vitest';
 import type { ScenarioReport } from '../../../src/simulation/report.js';
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
-import type { FailingCheck } from '../../../src/simulation/what-if/situation.js';
+import type { FailingCheck, WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
+import type { FaultInterval, ScenarioTestEnvironment } from '../../../drivers/lab.js';
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import { measureDowntime } from '../../../src/simulation/downtime/downtime.js';
+import { failingCheckFault, harmlessFaultsOf } from '../../../src/simulation/what-if/reproduce-state.js';
+import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
 
 const asked = sampleSituation(TWO_SWITCH_CONFIG);
 const address = '10.77.0.100';
 
-/** Returns the package outcomes for a fault at 1000 ms, given which node answered for the address at which times. */
-function packagesWith(holds: readonly (readonly [node: string, fromMs: number, toMs: number])[]) {
+type Holds = readonly { node: string; fromMs: number; toMs: number }[];
+
+/** Returns the package outcomes of a run that has no clients, and whose faults are injected at 1000 ms. */
+function outcomesOf(
+  situation: WhatIfClusterInput,
+  held: Holds,
+  faults: FaultInterval[] = [],
+  skipsDeadServices = false,
+) {
+  const holds = held.map((hold) => ({ ...hold, address }));
+  const lab = {
+    name: 'simulator',
+    now: () => 5000,
+    probes: () => [],
+    portAttempts: () => [],
+    programIntervals: () => [],
+    faultIntervals: () => faults,
+    ownershipIntervals: () => holds,
+    currentOwner: () => null,
+  } as unknown as ScenarioTestEnvironment;
   const report = {
+    lab: lab.name,
+    downtime: measureDowntime(lab, buildWhatIfScenario(situation, []).scenario, harmlessFaultsOf(situation)),
     outages: [],
-    holds: holds.map(([node, fromMs, toMs]) => ({ address, node, fromMs, toMs })),
-    holders: {},
+    holds,
+    holders: { web: holds.at(-1)?.node },
     timeline: [],
     endedAt: 5000,
   } as unknown as ScenarioReport;
-  return computeOutcome(asked, { report, fromMs: 1000, differs: [] }).packages;
+  return computeOutcome(situation, { report, fromMs: 1000 }, { skipsDeadServices }).packages;
+}
+
+function packagesWith(holds: readonly (readonly [node: string, fromMs: number, toMs: number])[]) {
+  return outcomesOf(
+    asked,
+    holds.map(([node, fromMs, toMs]) => ({ node, fromMs, toMs })),
+  );
 }
 
 it.each([
@@ -33,7 +65,7 @@ it.each([
 );
 
 it.each([
-  ['the address moves to another node', [['alpha', 0, 1000], ['beta', 1400, 4990]], { ms: 400, forGood: false }], // prettier-ignore
+  ['the address moves to another node', [['alpha', 0, 1000], ['beta', 1400, 5000]], { ms: 400, forGood: false }], // prettier-ignore
   ['the address never returns', [['alpha', 0, 1000]], { ms: 4000, forGood: true }],
   ['the address was never served', [], { ms: 0, forGood: false }],
 ] as const)('without a probing client, the outage is derived from address ownership when %s', (_, holds, outage) => {
@@ -66,15 +98,13 @@ it.each([
 ])(
   'a dead service causes $ms ms of downtime when $when',
   ({ faults = [], holds = STAYS, failing = [], skipsDeadServices = false, ms, isDown = false }) => {
-    const report = {
-      outages: [],
-      holds,
-      holders: { web: holds.at(-1)!.node },
-      timeline: faults.map((fault) => ({ at: 1000, what: 'fault', text: `service-off ${fault}` })),
-      endedAt: 5000,
-    } as unknown as ScenarioReport;
+    const since = (fromMs: number, text: string) => ({ fault: parseFault(text), fromMs, toMs: Infinity });
+    const injected = [
+      ...failing.map((check) => since(-500, failingCheckFault(check))),
+      ...faults.map((fault) => since(1000, `service-off ${fault}`)),
+    ];
     const situation = { ...checked, deviations: { ...checked.deviations, failingChecks: failing } };
-    const [found] = computeOutcome(situation, { report, fromMs: 1000, differs: [] }, { skipsDeadServices }).packages;
+    const [found] = outcomesOf(situation, holds, injected, skipsDeadServices);
     expect([found!.ms, found!.forGood, found!.onDeadService ?? false]).toEqual([ms, isDown, isDown]);
   },
 );

@@ -112,7 +112,7 @@ export default class ScenarioRun extends BatonCommand {
     if (typeof lab === 'string') return skippedReport(scenario, on, lab);
     if (!quiet) this.log(paint.bold(`${scenario.name}: ${scenario.title} (${on})`));
     for (const { heading, lines } of conditionLists(runConditions(scenario, on)))
-      this.log([`${heading}:`, ...lines.map((line) => `  ${line}`)].join('\n'));
+      this.logLines([`${heading}:`, ...lines.map((line) => `  ${line}`)].join('\n'));
     return runScenario(scenario, lab, {
       ...(quiet ? {} : { onLine: (line) => this.log(timelineLineText(line, paint)) }),
       ...options,
