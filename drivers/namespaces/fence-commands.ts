@@ -9,6 +9,7 @@ import type { FenceFault, Scenario } from '../scenario/scenario.js';
 import { labCommandDirectory } from './names.js';
 import type { UndoFault, LabNetwork } from './wire-faults.js';
 import { hostCables } from './wiring.js';
+import { isRecord } from '../../src/core/wire/json-part.js';
 
 type FencePlan = Scenario['topology']['fences'][string];
 
@@ -18,11 +19,14 @@ const FOLDER = '/lab/';
 /** Returns the scenario with the fence commands' real paths substituted. */
 export function withFenceCommandPaths(scenario: Scenario, prefix: string): Scenario {
   const { cluster, later, differs, files } = scenario;
-  const text = JSON.stringify({ cluster, later, differs, files }).replaceAll(
-    `"${FOLDER}`,
-    `"${labCommandDirectory(prefix)}/`,
-  );
-  return { ...scenario, ...(JSON.parse(text) as Partial<Scenario>) };
+  const substitute = (value: unknown): unknown => {
+    if (typeof value === 'string')
+      return value.startsWith(FOLDER) ? `${labCommandDirectory(prefix)}/${value.slice(FOLDER.length)}` : value;
+    if (Array.isArray(value)) return value.map(substitute);
+    if (!isRecord(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, substitute(inner)]));
+  };
+  return { ...scenario, ...(substitute({ cluster, later, differs, files }) as Partial<Scenario>) };
 }
 
 export async function installFenceCommands(scenario: Scenario, wire: LabNetwork, prefix: string): Promise<void> {

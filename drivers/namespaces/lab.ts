@@ -76,6 +76,8 @@ import { FaultHistory } from '../fault-history.js';
 import { LabProgramObserver } from './program-observer.js';
 import { allParsedClusters } from '../scenario/parsed-cluster.js';
 import { packagesWithPrograms } from '../../src/core/placement/programs.js';
+import { appliedFileIndex } from '../scenario/step-command.js';
+import { ownPortsOf } from '../scenario/own-ports.js';
 
 export { kernelLabUnavailableReason };
 
@@ -88,6 +90,11 @@ const HEARTBEAT_PORT = 7789;
  * and reread their certificates after a failure.
  */
 const ARBITER_OUTAGE_MS = 1500;
+
+/** The name of one of a scenario's files may be the path by which a step names it. */
+function fileNameOf(name: string): string {
+  return `${encodeURIComponent(name)}.yaml`;
+}
 
 export class NamespacesLab implements ScenarioTestEnvironment {
   readonly name = 'kernel';
@@ -187,7 +194,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
     if (this.#disks.length > 0) await this.#prepareDisks();
     this.#line = await EmulatedSerialLine.start(scenario, this.#prefix);
     if (this.#runsServices) {
-      const services = new LabHttpServices(scenario, this.namespaceOf);
+      const services = new LabHttpServices(scenario, ownPortsOf(given), this.namespaceOf);
       this.#services = services;
       await Promise.all(wiring.nodes.map((node) => services.start(node)));
     }
@@ -225,7 +232,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       for (const name of Object.keys(scenario.files)) {
         const named = withCertificates(withArbiterDiskPaths(getNamedConfig(scenario, name), paths), this.#certificates);
         await writeFile(
-          join(folder, `${name}.yaml`),
+          join(folder, fileNameOf(name)),
           stringify({ cluster: 'drill', key: chosen, ...named, ...recorded }),
         );
       }
@@ -533,12 +540,13 @@ export class NamespacesLab implements ScenarioTestEnvironment {
   }
 
   runCommand(node: string, command: string[]): Promise<CommandResult> {
-    const [verb, name = '', ...rest] = command;
-    if ((verb !== 'plan' && verb !== 'apply') || this.#scenario?.files[name] === undefined)
-      return this.#daemon(node).runCommand(command);
+    const index = appliedFileIndex(command);
+    const name = command[index ?? -1];
+    if (name === undefined || this.#scenario?.files[name] === undefined) return this.#daemon(node).runCommand(command);
+    const words = command.map((word, i) => (i === index ? this.pathOf(node, fileNameOf(name)) : word));
     // As in the simulator, the scenario continues during the new configuration's probation period.
-    const waits = verb === 'apply' ? ['--no-wait', '--no-rehearsal'] : [];
-    return this.#daemon(node).runCommand([verb, this.pathOf(node, `${name}.yaml`), ...waits, ...rest]);
+    const waits = command[0] === 'apply' ? ['--no-wait', '--no-rehearsal'] : [];
+    return this.#daemon(node).runCommand([words[0]!, ...waits, ...words.slice(1)]);
   }
 
   startCommand(node: string, command: string[]): void {

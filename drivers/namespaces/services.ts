@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { floatingAddresses } from '../scenario/floating.js';
 import type { HealthCheck, Package } from '../../src/config/cluster.js';
 import { localCheckPort } from '../scenario/lab-checks.js';
-import { parsedCluster } from '../scenario/parsed-cluster.js';
+import { allParsedClusters, parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { UndoFault } from './wire-faults.js';
 import { destinationOfCheck } from '../../src/core/configured/check-kinds.js';
@@ -31,8 +31,9 @@ function clientPorts({ ports, checks = [] }: Package): string[] {
 }
 
 export class LabHttpServices {
-  /** For each package, the port of each of its checks. */
-  readonly #ports: Readonly<Record<string, readonly (string | undefined)[]>>;
+  /** The packages of each configuration that the servers belong to. */
+  readonly #packages: readonly Package[];
+  readonly #ownPorts: readonly string[];
   /** For each virtual IP, the ports that its clients use. */
   readonly #clientPorts: ReadonlyMap<string, readonly string[]>;
   readonly #clients: ChildProcess[] = [];
@@ -42,9 +43,12 @@ export class LabHttpServices {
   /** The server processes, keyed by node and port, such as `alpha 80`. */
   readonly #running = new Map<string, ChildProcess>();
 
-  constructor(scenario: Scenario, namespaceOf: (node: string) => string) {
+  /** No server is started on `ownPorts`. */
+  constructor(scenario: Scenario, ownPorts: readonly number[], namespaceOf: (node: string) => string) {
     const packages = parsedCluster(scenario.cluster)?.packages ?? [];
-    this.#ports = Object.fromEntries(packages.map(({ name, checks = [] }) => [name, checks.map(servedPort)]));
+    // The stand-ins of a file that a step applies need their servers too.
+    this.#packages = scenario.clusterFile ? allParsedClusters(scenario).flatMap((it) => it.packages) : packages;
+    this.#ownPorts = ownPorts.map(String);
     this.#clientPorts = new Map(
       floatingAddresses(scenario).map((it) => [
         it.address,
@@ -87,10 +91,12 @@ export class LabHttpServices {
 
   /** Starts all of the node's servers. Any servers from before a reboot are already gone. */
   async start(node: string): Promise<void> {
-    const ports = new Set(
-      [...Object.values(this.#ports), ...this.#clientPorts.values()].flat().filter((port) => port !== undefined),
-    );
-    await Promise.all([...ports].map((port) => this.#open(node, port)));
+    const ports = this.#packages.flatMap((pkg) => [...(pkg.checks ?? []).map(servedPort), ...clientPorts(pkg)]);
+    await Promise.all(this.#labPortsAmong(ports).map((port) => this.#open(node, port)));
+  }
+
+  #labPortsAmong(ports: readonly (string | undefined)[]): string[] {
+    return [...new Set(ports)].flatMap((port) => (port === undefined || this.#ownPorts.includes(port) ? [] : port));
   }
 
   /**
@@ -98,9 +104,12 @@ export class LabHttpServices {
    * stopped.
    */
   async stopService(node: string, name: string, nth?: number): Promise<UndoFault> {
-    const checked = (this.#ports[name] ?? []).flatMap((port, i) => ((nth ?? i + 1) === i + 1 ? (port ?? []) : []));
-    const ports = [...new Set(checked)];
-    if (ports.length === 0) throw new Error(`package ${name} has no health check that connects to a local port`);
+    const checks = this.#packages
+      .filter((pkg) => pkg.name === name)
+      .flatMap(({ checks: all = [] }) => (nth === undefined ? all : all.slice(nth - 1, nth)));
+    const ports = this.#labPortsAmong(checks.map(servedPort));
+    if (ports.length === 0)
+      throw new Error(`package ${name} has no health check that connects to one of the lab's servers`);
     await Promise.all(ports.map((port) => end(this.#running.get(`${node} ${port}`)!)));
     return async () => void (await Promise.all(ports.map((port) => this.#open(node, port))));
   }

@@ -140,6 +140,8 @@ const topology = z.strictObject({
   neighbours: z.record(name, z.array(z.string())).default({}),
   /** Each node's firewall rules for `nft -f`, loaded before the daemon starts. It works only in the kernel lab. */
   firewall: z.record(name, z.string()).default({}),
+  /** The ports on which the scenario's own commands listen, so that the kernel lab starts no server there. */
+  ownPorts: z.array(z.number().int().min(1).max(65_535)).optional(),
   /** The addresses that each node pings every millisecond from its own namespace, like a client. */
   asking: z.record(name, z.array(z.string())).default({}),
   /** The nodes that forward packets for other hosts with source NAT. */

@@ -163,6 +163,11 @@ function replaceInValue(value: unknown, pattern: string, path: readonly string[]
 function replaceInMapping(parent: Mapping, pattern: string, at: readonly string[], context: Context): Mapping {
   const result: Mapping = {};
   for (const [key, value] of Object.entries(parent)) {
+    // An applied file removes the settings that it lacks.
+    if (value === undefined) {
+      result[key] = undefined;
+      continue;
+    }
     const path = [...at, key];
     const listedAs = findRule(pattern, key) ? key : '*';
     const decision = (findRule(pattern, listedAs) ?? noStandIn)({ path, value, parent }, context);

@@ -13,17 +13,24 @@ import {
   unlessTooManyErrors,
   formatConfigProblem,
   type ConfigFinding,
+  type ConfigKeyPath,
 } from '../config/problem.js';
 import { readTextFile } from '../config/reading/text-file.js';
 import { packageRoot } from '../config/version.js';
 import { findScenarioMistakes, findScenarioWarnings } from './mistakes.js';
-import { namedClusterScenarioSchema, withNamedCluster, type NamedClusterScenario } from './named-cluster.js';
+import {
+  namedClusterScenarioSchema,
+  withAppliedFile,
+  withNamedCluster,
+  type NamedClusterScenario,
+} from './named-cluster.js';
 import { FaultError } from './what-if/fault-error.js';
 import { isRecord } from '../core/wire/json-part.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { FileLimitError } from '../config/reading/bounded-file.js';
 import { shellWord } from '../config/shell-quote.js';
+import { findStepFiles } from './step-files.js';
 
 /** Returns the directory of the scenarios that ship with baton. */
 function scenarioDirectory(): string {
@@ -102,7 +109,7 @@ export function parseScenario(text: string, path: string): Scenario {
   if (parsed === null) return refuse([TOO_MANY_ERRORS]);
   if (!parsed.success) return refuse(parsed.error.issues.flatMap(findings));
   const whole = namesClusterFile(parsed.data) ? loadNamedCluster(parsed.data, path, refuse) : parsed.data;
-  const scenario: Scenario = { ...whole, name: basename(path).replace(/\.ya?ml$/, '') };
+  const scenario = loadStepFiles({ ...whole, name: basename(path).replace(/\.ya?ml$/, '') }, path, refuse);
   const wrong = findScenarioMistakes(scenario);
   if (wrong.length > 0) return refuse(wrong.map(({ at, text }) => ({ path: [...at], text })));
   const warnings = findScenarioWarnings(scenario, value);
@@ -113,21 +120,41 @@ function namesClusterFile(written: { cluster: unknown }): written is NamedCluste
   return typeof written.cluster === 'string';
 }
 
-function loadNamedCluster(
-  written: NamedClusterScenario,
+type Refuse = (found: ConfigFinding[]) => never;
+
+function loadNamedCluster(written: NamedClusterScenario, scenarioFile: string, refuse: Refuse): Omit<Scenario, 'name'> {
+  return useConfigurationFile({ name: written.cluster, at: ['cluster'] }, scenarioFile, refuse, (text, path) =>
+    withNamedCluster(written, text, path),
+  );
+}
+
+function loadStepFiles(scenario: Scenario, scenarioFile: string, refuse: Refuse): Scenario {
+  const { files, mistakes } = findStepFiles(scenario);
+  if (mistakes.length > 0) refuse(mistakes);
+  return files.reduce(
+    (soFar, file) =>
+      useConfigurationFile(file, scenarioFile, refuse, (text, path) => withAppliedFile(soFar, file.name, text, path)),
+    scenario,
+  );
+}
+
+/** Reads the configuration file that the scenario names at the place `at`. A relative path starts at the scenario's folder. */
+function useConfigurationFile<T>(
+  { name, at }: { name: string; at: ConfigKeyPath },
   scenarioFile: string,
-  refuse: (found: ConfigFinding[]) => never,
-): Omit<Scenario, 'name'> {
-  const path = isAbsolute(written.cluster) ? written.cluster : join(dirname(scenarioFile), written.cluster);
+  refuse: Refuse,
+  use: (text: string, path: string) => T,
+): T {
+  const path = isAbsolute(name) ? name : join(dirname(scenarioFile), name);
   let text: string;
   try {
     text = readTextFile(path);
   } catch (error) {
     const why = whyUnreadable(error) ?? 'there is no such file';
-    return refuse([{ path: ['cluster'], text: `cannot read the configuration file ${path}: ${why}` }]);
+    return refuse([{ path: at, text: `cannot read the configuration file ${path}: ${why}` }]);
   }
   try {
-    return withNamedCluster(written, text, path);
+    return use(text, path);
   } catch (error) {
     if (error instanceof ClusterFileError || error instanceof FaultError) throw new ScenarioError(error.message);
     throw error;

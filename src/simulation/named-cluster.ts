@@ -54,6 +54,29 @@ function withOwnTopology(
   return { ...model, topology, assumed, cluster: { ...model.cluster, quorum: quorumAt(input.file, address) } };
 }
 
+/**
+ * Adds the configuration file at `path` to the scenario's files, under the name by which a step applies it. It uses the scenario's
+ * arbiter and fence devices. Throws a `ClusterFileError` if it is invalid.
+ */
+export function withAppliedFile(scenario: Scenario, name: string, text: string, path: string): Scenario {
+  const input = whatIfInputFromConfig(text, path);
+  const model = buildSimulationModel(input);
+  const { topology } = scenario;
+  const arbiter = topology.clients[topology.arbiter ?? '']?.addresses[0]?.split('/')[0];
+  const usesArbiter = arbiter !== undefined && model.topology.arbiter !== undefined;
+  const removed = Object.fromEntries(Object.keys(scenario.cluster).map((key) => [key, undefined]));
+  const file = {
+    ...removed,
+    ...withExplicitExclusive(model.cluster, input.cluster),
+    ...(usesArbiter && { quorum: quorumAt(input.file, arbiter) }),
+  };
+  return {
+    ...scenario,
+    topology: { ...topology, fences: { ...model.topology.fences, ...topology.fences } },
+    files: { ...scenario.files, [name]: file },
+  };
+}
+
 function withDerivedTopology(model: SimulationModel, cluster: Cluster): SimulationModel {
   const topology = withoutProbesOfNodes(model.topology, cluster);
   return { ...model, topology, assumed: [...model.assumed, ...describeHosts(topology)] };

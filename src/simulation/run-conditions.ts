@@ -6,6 +6,7 @@ import type { Cluster, CommandLine } from '../config/cluster.js';
 import { privilegedSettings } from '../config/privileged-settings.js';
 import { shellWord } from '../config/shell-quote.js';
 import type { ScenarioBackendName } from './labs.js';
+import { ownPortsOf } from '../../drivers/scenario/own-ports.js';
 
 /** An empty list is absent. */
 export interface RunConditions {
@@ -18,7 +19,7 @@ export interface RunConditions {
 }
 
 export function runConditions(scenario: Scenario, lab: ScenarioBackendName): RunConditions {
-  const assumed = scenario.clusterFile?.assumed ?? [];
+  const assumed = [...(scenario.clusterFile?.assumed ?? []), ...(lab === 'kernel' ? describeOwnPorts(scenario) : [])];
   const standIns = listStandIns(scenario, lab);
   const hostCommands = lab === 'kernel' && scenario.clusterFile === undefined ? listHostCommands(scenario) : [];
   return {
@@ -38,6 +39,14 @@ export function conditionLists(conditions: RunConditions): { name: string; headi
     ['assumed', 'Assumptions'],
   ];
   return headings.flatMap(([name, heading]) => (conditions[name] ? { name, heading, lines: conditions[name] } : []));
+}
+
+function describeOwnPorts(scenario: Scenario): string[] {
+  if (scenario.topology.ownPorts !== undefined) return [];
+  return ownPortsOf(scenario).map(
+    (port) =>
+      `the scenario's commands are assumed to listen on port ${port}, so the lab starts no server there (to change that, set topology.ownPorts)`,
+  );
 }
 
 function listStandIns(scenario: Scenario, lab: ScenarioBackendName): string[] {

@@ -41,6 +41,7 @@ import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
 import { measureDowntime, totalLength, type PackageDowntime } from './downtime/downtime.js';
 import { lengthOf, type Period } from './downtime/periods.js';
 import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';
+import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
 
 export interface ScenarioRunOptions {
   /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
@@ -115,16 +116,6 @@ function describeStepAction({
 
 function isOnlyNote(step: ScenarioStep): boolean {
   return describeStepAction(step) === null && step.expect === undefined;
-}
-
-/** Parses `NODE: COMMAND` into the node name and the command's arguments. */
-function parseNodeCommand(text: string): [string, string[]] {
-  const match = /^([^\s:]+): *(.+)$/.exec(text);
-  if (!match)
-    throw new Error(
-      `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
-    );
-  return [match[1]!, match[2]!.split(/\s+/)];
 }
 
 function beginsBetween({ fromMs }: Period, from: Ms, to: Ms): boolean {

@@ -38,10 +38,11 @@ function newFolder() {
   return folder;
 }
 
-/** Loads a scenario that names a file with this configuration. `rest` has the scenario's other keys. */
-export function scenarioFor(configuration: string, rest = 'steps: []\nuntil: 1s') {
+/** Loads a scenario that names a file with this configuration. `rest` has the scenario's other keys, and `next` is in next.yaml. */
+export function scenarioFor(configuration: string, rest = 'steps: []\nuntil: 1s', next = configuration) {
   const folder = newFolder();
   writeFileSync(join(folder, 'cluster.yaml'), configuration);
+  writeFileSync(join(folder, 'next.yaml'), next);
   writeFileSync(join(folder, 'own.yaml'), `title: our own cluster\ncluster: ./cluster.yaml\n${rest}\n`);
   return loadScenario(join(folder, 'own.yaml'));
 }

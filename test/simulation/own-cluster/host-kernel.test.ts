@@ -32,6 +32,7 @@ log: { file: ${traces}/log }
 `;
   const steps = `steps:
   - { at: 1s, expect: { within: 9s, served: [vip] } }
+  - { at: 3s, ask: 'lb-01: apply --cold ./cluster.yaml' }
   - { at: 5s, fault: service-off lb-01 vip, expect: { within: 8s, holder: { vip: lb-02 }, programs: { lb-02.vip: 4 } } }
 until: 13s`;
   await expectToPassOnKernel(scenarioFor(file, steps), context);

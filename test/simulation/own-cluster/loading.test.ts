@@ -8,6 +8,7 @@ import { parseScenario } from '../../../src/simulation/load.js';
 import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
 import { skippedReport } from '../../../src/simulation/report.js';
 import { DIRECT_CABLE, PAIR, powerLossIn, SAMPLES, scenarioFor } from './fixture.js';
+import { getNamedConfig } from '../../../drivers/scenario/floating.js';
 
 test('a mistake in the named file is reported with its line in that file', () => {
   expect(() => scenarioFor(PAIR.replace('[lb-01, lb-02]', '[lb-01, lb-03]'))).toThrow(/cluster\.yaml:12:\d+.*lb-03/);
@@ -57,4 +58,40 @@ test('every report lists the stand-ins and the assumptions', () => {
     expect(text).toContain('packages.vip.resources.1.systemd is replaced');
     expect(text).toContain('the host client (10.77.0.250/24)');
   }
+});
+
+const stepWith = (command: string) => `steps: [{ at: 1s, do: "lb-01: ${command}" }]\nuntil: 2s`;
+
+test.each(['apply ./next.yaml', 'apply --cold --confirm 5s ./next.yaml', 'plan ./next.yaml'])(
+  'the file of "%s" passes through the stand-ins',
+  (command) => {
+    const next = `${PAIR}    checks: [{ command: /bin/check }]\n    hooks: [{ on: active, command: /bin/hook }]\n`;
+    const { scenario, replaced } = withStandIns(scenarioFor(`${PAIR}port: 7000\n`, stepWith(command), next));
+    expect([...replaced.keys()]).toEqual(['packages.vip.checks.0.command', 'packages.vip.hooks']);
+    expect(JSON.stringify(getNamedConfig(scenario, './next.yaml'))).not.toMatch(/\/bin|7000/);
+  },
+);
+
+test.each([
+  'apply --config ./next.yaml',
+  'apply --reload --config=./next.yaml',
+  'apply -- ./next.yaml',
+  '--json apply ./next.yaml',
+  'apply ./missing.yaml',
+  'check ./next.yaml',
+  'daemon --config ./next.yaml',
+  'notify test --config ./next.yaml',
+  'scenario:run ./next.yaml --on kernel',
+])('the step "%s" is refused before the start', (command) => {
+  expect(() => scenarioFor(PAIR, stepWith(command))).toThrow(/own\.yaml:3:\d+: steps\.0\.do: .*configuration file/);
+});
+
+test('a scenario with an inline configuration applies only its own files', () => {
+  const inline = (command: string) =>
+    parseScenario(
+      `title: t\ntopology: { switches: [a], nodes: {} }\ncluster: {}\nfiles: { more: {} }\n${stepWith(command)}`,
+      't.yaml',
+    );
+  expect(inline('apply more').files).toEqual({ more: {} });
+  expect(() => inline('apply /etc/baton/cluster.yaml')).toThrow(/Define it under "files"/);
 });

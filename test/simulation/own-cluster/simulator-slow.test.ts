@@ -22,3 +22,10 @@ test('the names of switches may contain dashes', async () => {
   const steps = 'steps: [{ at: 5s, fault: trunk rack-1-core, expect: { holder: { vip: lb-02 } } }]\nuntil: 8s';
   expect(await failuresOf(scenarioFor(PAIR + switches, steps))).toEqual([]);
 });
+
+test('a step applies a file by its path', async () => {
+  const steps =
+    "steps: [{ at: 3s, do: 'lb-01: apply ./next.yaml', expect: { revision: { lb-02: 2 trial } } }]\nuntil: 5s";
+  const next = `${PAIR}  mail: { nodes: [lb-02], resources: [{ address: 10.77.0.101 }] }\n`;
+  expect(await failuresOf(scenarioFor(PAIR, steps, next))).toEqual([]);
+});
