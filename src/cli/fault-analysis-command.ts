@@ -16,7 +16,18 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
    * the running daemon. Throws `NoDaemon` or `ClusterFileError`.
    */
   protected async situation(flags: { config: string; 'run-dir': string }): Promise<WhatIfClusterInput> {
-    const situation = await this.readSituation(flags);
+    return this.hasConfigFlag()
+      ? this.situationOfFile(flags.config)
+      : this.simulatable(await this.liveSituation(flags));
+  }
+
+  /** Returns the cluster that a configuration file describes. Throws `ClusterFileError`. */
+  protected async situationOfFile(path: string): Promise<WhatIfClusterInput> {
+    const { whatIfInputFromConfig } = await import('../simulation/what-if/situation.js');
+    return this.simulatable(whatIfInputFromConfig(readClusterFile(path).text, path));
+  }
+
+  private simulatable(situation: WhatIfClusterInput): WhatIfClusterInput {
     // Reject a node named `arbiter`, because the simulator would mistake it for the arbiter and predict failures that
     // cannot happen.
     const reserved = reservedNodeNameProblem(situation.cluster);
@@ -24,11 +35,9 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
     return situation;
   }
 
-  private async readSituation(flags: { config: string; 'run-dir': string }): Promise<WhatIfClusterInput> {
+  private async liveSituation(flags: { config: string; 'run-dir': string }): Promise<WhatIfClusterInput> {
     // Import lazily, so that `--help` and flag errors do not load the simulator.
-    const { whatIfInputFromConfig: situationOfFile, whatIfInputFromStatus: situationOfNode } =
-      await import('../simulation/what-if/situation.js');
-    if (this.hasConfigFlag()) return situationOfFile(readClusterFile(flags.config).text, flags.config);
+    const { whatIfInputFromStatus: situationOfNode } = await import('../simulation/what-if/situation.js');
     try {
       return await this.withDaemon(flags['run-dir'], async (control) => {
         const [{ text, path }, { status }] = await Promise.all([control.clusterFile(), control.status()]);
@@ -54,7 +63,7 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
    * Returns whether `--config` is on the command line. BATON_CONFIG does not count, because it only sets the file's
    * path and does not ask to ignore the live cluster.
    */
-  private hasConfigFlag(): boolean {
+  protected hasConfigFlag(): boolean {
     return this.argv.some((arg) => arg === '--config' || arg.startsWith('--config='));
   }
 }

@@ -77,7 +77,7 @@ export async function writeHtmlPage(page: string, path: string, name: string): P
 }
 
 /** Writes the file and returns its path. Throws `CommandFailure` if the write fails. */
-async function writeTextFile(path: string, text: string): Promise<string> {
+export async function writeTextFile(path: string, text: string): Promise<string> {
   await writeFile(path, text).catch((error: unknown) => throwWriteError(path, error));
   return path;
 }

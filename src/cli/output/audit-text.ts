@@ -4,11 +4,14 @@
  */
 import type { AuditResult } from '../../simulation/what-if/audit.js';
 import { componentName } from '../../simulation/what-if/finding.js';
-import type { AuditCaseResult } from '../../simulation/what-if/audit-case.js';
+import { faultLine, type AuditCaseResult } from '../../simulation/what-if/audit-case.js';
 import { formatOutageDuration } from './outage-text.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { pluralize } from '../../render/text/words.js';
+import { summarizeVerdict } from '../../simulation/what-if/acceptance/summary.js';
+import type { AuditVerdict } from '../../simulation/what-if/acceptance/verdict.js';
+import { describeUnjudged } from '../../simulation/what-if/acceptance/wording.js';
 
 export function auditText(audit: AuditResult, paint: Colorizer): string[] {
   const { cluster, findings, unjudged, cautions, assumed, trouble, singles, doubles, tried } = audit;
@@ -18,15 +21,28 @@ export function auditText(audit: AuditResult, paint: Colorizer): string[] {
     ...trouble.map((text) => paint.warn(`Warning: the simulation may be inaccurate: ${text}`)),
     '',
     ...findingLines(audit, paint),
-    ...unjudged.map((name) =>
-      paint.bad(`Package ${name} could not be audited, because it does not run in the simulator even without a fault.`),
-    ),
+    ...unjudged.map((name) => paint.bad(describeUnjudged(name))),
     ...(cautions.length > 0 ? ['', paint.bold('Other warnings')] : []),
     ...cautions.map((text) => `  ${paint.warn(text)}`),
     '',
     ...faultTable('FAULT', singles, paint),
     ...doubleLines(doubles, paint),
     ...(findings.length + unjudged.length > 0 ? [] : ['', paint.good('No single point of failure was found.')]),
+  ];
+}
+
+export function verdictText(verdict: AuditVerdict, paint: Colorizer): string[] {
+  const summary = summarizeVerdict(verdict);
+  if (summary === null) return [];
+  const list = (title: string, lines: readonly string[], color: (text: string) => string): string[] =>
+    lines.length === 0 ? [] : ['', paint.bold(title), ...lines.map((text) => `  ${color(text)}`)];
+  const isOnlyCompared = verdict.maxDowntimeMs === undefined;
+  return [
+    ...list('Better than before', summary.improvements, paint.good),
+    ...list('Notes', summary.notes, paint.dim),
+    ...list(isOnlyCompared ? 'Worse than before' : 'Reasons for failing', summary.failures, paint.bad),
+    '',
+    (verdict.isAccepted ? paint.good : paint.bad)(summary.headline),
   ];
 }
 
@@ -63,7 +79,7 @@ function faultTable(title: string, cases: readonly AuditCaseResult[], paint: Col
       ({ ms, before, after, forGood }) => ms > 0 || forGood || before !== after,
     );
     const remark = remarkText(auditCase, paint);
-    const first = `${auditCase.faults.join(' + ')}`;
+    const first = faultLine(auditCase);
     if (affected.length === 0) return [[first, '-', paint.good('none'), '', remark]];
     return affected.map(({ subject, before, after, forGood, needsElection, downtimeMs }, i) => [
       i === 0 ? first : '',

@@ -6,10 +6,10 @@ import { parseFault } from '../../../drivers/scenario/fault.js';
 import type { AuditResult } from '../what-if/audit.js';
 import { revealsSinglePointOfFailure } from '../what-if/finding.js';
 import { physicalNicName } from '../what-if/components.js';
-import type { FailureEffect, AuditCaseResult } from '../what-if/audit-case.js';
+import { servicesLostIn, type FailureEffect, type AuditCaseResult } from '../what-if/audit-case.js';
 import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
-import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
+import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
 import { colorNameForNode } from '../../render/html/palette.js';
 import {
   diagramElementKey,
@@ -20,14 +20,18 @@ import { diagramElementsAffectedBy } from './part.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
 import { renderTopology } from '../../render/charts/topology.js';
 import { outageLabel } from './downtime-labels.js';
+import { summarizeVerdict, type VerdictSummary } from '../what-if/acceptance/summary.js';
+import type { AuditVerdict } from '../what-if/acceptance/verdict.js';
+import { describeUnjudged } from '../what-if/acceptance/wording.js';
 
 /** Returns the audit report as one self-contained HTML page. */
-export function renderAuditReport(audit: AuditResult): string {
+export function renderAuditReport(audit: AuditResult & { verdict?: AuditVerdict }): string {
   const { cluster, from, node, setting, findings, singles, doubles, cautions, assumed, trouble, tried, unjudged } =
     audit;
+  const summary = audit.verdict ? summarizeVerdict(audit.verdict) : null;
   const names = setting.nodes.map(({ name }) => name);
   const survived = singles
-    .filter((trial) => !revealsSinglePointOfFailure(trial))
+    .filter((trial) => !revealsSinglePointOfFailure(trial) && servicesLostIn(trial).length === 0)
     .flatMap(({ effects }) => effects.map(({ downtimeMs }) => downtimeMs));
   const longest = Math.max(0, ...survived);
   const drawing = renderTopology({
@@ -42,6 +46,7 @@ export function renderAuditReport(audit: AuditResult): string {
     title: `Audit of cluster ${cluster}`,
     lead: `Each fault below was simulated, starting from ${source}. The real cluster was not affected.`,
     facts: [
+      ...(summary === null ? [] : [resultFact(audit.verdict!)]),
       {
         name: 'single points of failure',
         value: findings.length + unjudged.length === 0 ? 'none' : String(findings.length),
@@ -53,14 +58,9 @@ export function renderAuditReport(audit: AuditResult): string {
         value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
       },
     ],
-    failures: [
-      ...unjudged.map(
-        (name) =>
-          `Package ${name} could not be audited, because it does not run in the simulator even without a fault.`,
-      ),
-      ...trouble,
-    ],
+    failures: [...unjudged.map(describeUnjudged), ...trouble],
     body: [
+      summary && renderSection('Result', resultOf(summary)),
       renderSection('Topology', markup`<figure>${drawing}${LEGEND}</figure>`),
       findings.length === 0 ? null : renderSection('Single points of failure', findingTable(audit)),
       cautions.length === 0 ? null : renderSection('Other warnings', listOf(cautions)),
@@ -69,8 +69,35 @@ export function renderAuditReport(audit: AuditResult): string {
         ? null
         : renderSection('Pairs of faults that cause damage only in combination', doublesTable(doubles)),
       assumed.length === 0 ? null : renderSection('Assumptions', listOf(assumed)),
+      renderSection('About this report', provenanceOf(audit)),
     ],
   });
+}
+
+function resultFact({ isAccepted }: AuditVerdict): SummaryFact {
+  return { name: 'result', value: isAccepted ? 'passed' : 'failed', tone: isAccepted ? 'good' : 'bad' };
+}
+
+function resultOf({ headline, failures, improvements, notes }: VerdictSummary): Markup {
+  const better = improvements.length === 0 ? null : markup`<p>These are better than before:</p>${listOf(improvements)}`;
+  return markup`<p>${headline}</p>${listOf([...failures, ...notes])}${better}`;
+}
+
+function provenanceOf({
+  version,
+  date,
+  fileDigest,
+  digest,
+  verdict,
+}: AuditResult & { verdict?: AuditVerdict }): Markup {
+  const earlier = verdict?.comparison;
+  return listOf([
+    `Version: baton ${version}`,
+    `Date: ${date.slice(0, 10)} ${date.slice(11, 19)} UTC`,
+    `SHA-256 digest of the configuration file: ${fileDigest}`,
+    `Digest of its settings, as "baton check" prints it: ${digest.slice(0, 12)}`,
+    ...(earlier ? [`SHA-256 digest of ${earlier.path}: ${earlier.fileDigest}`] : []),
+  ]);
 }
 
 const LEGEND = markup`<figcaption>A red component with a square badge is a single point of failure, and its number refers to the table below. If an amber component fails, the cluster recovers after the downtime shown on its badge. Components that are down now are labeled "down". An unmarked component can fail without affecting clients. Standby interfaces have a dashed frame.</figcaption>`;
@@ -151,6 +178,7 @@ function toDiagramParts(
     case 'serial line':
       return [{ kind: 'serial' }];
     case 'provider':
+    case 'service':
       return [];
   }
 }

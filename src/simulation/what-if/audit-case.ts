@@ -7,8 +7,10 @@ import type { WhatIfClusterInput } from './situation.js';
 import { failuresBesidesSplitBrain } from '../report.js';
 
 export interface AuditCase {
-  parts: FailableComponent[];
+  parts: AuditCaseResult['parts'];
   faults: string[];
+  /** Another seed shifts the faults relative to the heartbeats, polls and checks. */
+  seed?: number;
 }
 
 /** The effect of a failure on a package or address that was served before. */
@@ -29,6 +31,8 @@ export interface FailureEffect {
   needsElection?: true;
   /** It is set if the package ends on a node where its service has failed. */
   onDeadService?: true;
+  /** It is set if the package's addresses answer at the end, but its ports or programs do not serve the clients. */
+  isUnserved?: true;
 }
 
 export interface AuditCaseResult {
@@ -48,10 +52,10 @@ export interface AuditCaseResult {
 /** Runs a brief simulation, which continues to its full length only while a service is down. */
 export async function runAuditCase(
   situation: WhatIfClusterInput,
-  { parts, faults }: AuditCase,
+  { parts, faults, seed = 1 }: AuditCase,
 ): Promise<AuditCaseResult> {
   const timedFaults = faults.map((fault) => ({ at: 0, fault }));
-  const result = await simulateFaults(situation, timedFaults, { brief: true });
+  const result = await simulateFaults(situation, timedFaults, { brief: true, seed });
   const outcome = computeOutcome(situation, result, { skipsDeadServices: true });
   const failures = failuresBesidesSplitBrain(result.report);
   return {
@@ -70,7 +74,7 @@ export async function runAuditCase(
 function effectsOf(
   { cluster }: WhatIfClusterInput,
   { packages, addresses }: SimulationOutcome,
-  parts: readonly FailableComponent[],
+  parts: AuditCase['parts'],
 ): FailureEffect[] {
   if (cluster.packages.length > 0)
     return packages
@@ -96,4 +100,13 @@ export function servicesLostIn({ effects }: AuditCaseResult): string[] {
   return effects
     .filter(({ before, forGood, after }) => before !== null && (forGood || after === null))
     .map(({ subject }) => subject);
+}
+
+export function isServiceFault({ parts }: AuditCase): boolean {
+  return parts.some(({ kind }) => kind === 'service');
+}
+
+/** Returns the faults of a case as one line, which `baton what-if` and scenarios accept. */
+export function faultLine({ faults }: AuditCase): string {
+  return faults.join(' + ');
 }

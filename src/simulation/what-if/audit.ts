@@ -9,15 +9,22 @@ import { SimulationError } from './fault-error.js';
 import { findSinglePointsOfFailure, revealsSinglePointOfFailure, type AuditFinding } from './finding.js';
 import { runAuditCases } from './jobs.js';
 import { buildSimulationModel } from './model.js';
-import { listComponents, type FailableComponent } from './components.js';
+import { listComponents, listServiceComponents, type FailableComponent } from './components.js';
 import { buildWhatIfScenario } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { servicesLostIn, type AuditCaseResult, type AuditCase } from './audit-case.js';
+import { packageVersion } from '../../config/version.js';
 
 export interface AuditResult {
   cluster: string;
   from: 'live' | 'file';
   node: string | null;
+  /** The version of baton that made the audit, and the time at which it ended, in ISO 8601. */
+  version: string;
+  date: string;
+  /** The SHA-256 digest of the configuration file, and the digest of its settings that `baton check` prints. */
+  fileDigest: string;
+  digest: string;
   /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
   /** The single points of failure that were found. */
@@ -43,50 +50,94 @@ export interface AuditOptions {
   double: boolean;
   /** The number of parallel worker processes. With 1, everything runs in this process. */
   jobs: number;
+  /** Reports the progress. `all` grows when the results so far call for more simulations. */
   onTried?: (done: number, all: number) => void;
   signal?: AbortSignal;
 }
 
+/** An audit with the result of every pair of faults, of which its report has only the harmful ones. */
+export interface CompleteAudit {
+  situation: WhatIfClusterInput;
+  report: AuditResult;
+  pairs: AuditCaseResult[];
+}
+
+/** Simulates the cases, and returns their results in the same order. Throws a `SimulationError` if one could not be simulated. */
+export type CaseSimulator = (situation: WhatIfClusterInput, cases: readonly AuditCase[]) => Promise<AuditCaseResult[]>;
+
+/** Returns a simulator that counts the progress of all its calls together. */
+export function createCaseSimulator({ jobs, onTried, signal }: Omit<AuditOptions, 'double'>): CaseSimulator {
+  let [done, all] = [0, 0];
+  return async (situation, cases) => {
+    all += cases.length;
+    onTried?.(done, all);
+    const onTrial = (): void => onTried?.(++done, all);
+    const trials = await runAuditCases(situation, cases, { jobs, onTrial, ...(signal && { signal }) });
+    for (const { faults, broken } of trials) if (broken !== undefined) throw new SimulationError(faults, broken);
+    return trials;
+  };
+}
+
 /** Runs the audit. Throws a `SimulationError` if any fault could not be simulated. */
 export async function runAudit(situation: WhatIfClusterInput, options: AuditOptions): Promise<AuditResult> {
-  const parts = listComponents(situation);
-  const orders = parts.flatMap((part) => part.ways.map((faults): AuditCase => ({ parts: [part], faults })));
-  const pairs = options.double ? buildFaultPairs(parts) : [];
-  let done = 0;
-  options.onTried?.(done, orders.length + pairs.length);
-  const trials = await runAuditCases(situation, [...orders, ...pairs], {
-    jobs: options.jobs,
-    onTrial: () => options.onTried?.(++done, orders.length + pairs.length),
-    ...(options.signal && { signal: options.signal }),
-  });
-  for (const { faults, broken } of trials) if (broken !== undefined) throw new SimulationError(faults, broken);
-  const singles = trials.slice(0, orders.length);
+  return (await runCompleteAudit(situation, options.double, createCaseSimulator(options))).report;
+}
+
+export async function runCompleteAudit(
+  situation: WhatIfClusterInput,
+  double: boolean,
+  simulate: CaseSimulator,
+): Promise<CompleteAudit> {
   const { cluster, from, node } = situation;
+  const parts = listComponents(situation);
+  const ofParts = await simulate(situation, singleFaults(parts));
+  // A service can fail only where it runs, which the first simulations have shown.
+  const services = listServiceComponents(cluster, holdersIn(ofParts));
+  const serviceFaults = singleFaults(services);
+  const later = await simulate(situation, [
+    ...serviceFaults,
+    ...(double ? buildFaultPairs([...parts, ...services]) : []),
+  ]);
+  const singles = [...ofParts, ...later.slice(0, serviceFaults.length)];
+  const pairs = later.slice(serviceFaults.length);
   const { scenario, before: down } = buildWhatIfScenario(situation, []);
-  return {
+  const report: AuditResult = {
     cluster: cluster.name,
     from,
     node,
+    version: packageVersion(),
+    date: new Date().toISOString(),
+    fileDigest: situation.fileDigest,
+    digest: cluster.digest,
     assumed: buildSimulationModel(situation).assumed,
     findings: findSinglePointsOfFailure(situation, singles),
     unjudged: findUntestedPackages(situation, singles),
     cautions: collectAuditWarnings(situation, singles),
     singles: [...singles].sort((a, b) => severity(b) - severity(a)),
-    doubles: options.double ? trials.slice(orders.length).filter((trial) => isWorseThanSingles(trial, singles)) : null,
-    tried: trials.length,
-    trouble: [...new Set(trials.flatMap(({ trouble }) => trouble))],
+    doubles: double ? pairs.filter((trial) => isWorseThanSingles(trial, singles)) : null,
+    tried: singles.length + pairs.length,
+    trouble: [...new Set([...singles, ...pairs].flatMap(({ trouble }) => trouble))],
     setting: describeScenarioLayout(scenario),
     down,
   };
+  return { situation, report, pairs };
+}
+
+function singleFaults(parts: readonly FailableComponent[]): AuditCase[] {
+  return parts.flatMap((part) => part.ways.map((faults) => ({ parts: [part], faults })));
+}
+
+/** Maps each package or address that was served before the faults to its node. */
+export function holdersIn(trials: readonly AuditCaseResult[]): Record<string, string> {
+  const effects = trials.flatMap((trial) => trial.effects);
+  return Object.fromEntries(effects.flatMap(({ subject, before }) => (before === null ? [] : [[subject, before]])));
 }
 
 function findUntestedPackages(
   { from, cluster, deviations }: WhatIfClusterInput,
   singles: readonly AuditCaseResult[],
 ): string[] {
-  const served = singles.flatMap(({ effects }) =>
-    effects.filter(({ before }) => before !== null).map(({ subject }) => subject),
-  );
+  const served = Object.keys(holdersIn(singles));
   const wanted = cluster.packages.filter(({ name, enabled }) =>
     from === 'live' ? name in deviations.holders && !deviations.stopped.includes(name) : enabled,
   );

@@ -1,9 +1,11 @@
 /** Lists the components of a cluster that can fail, each with its failure modes. */
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../config/cluster.js';
 import { arbiterKind } from './user-faults.js';
 import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
+import { testsService } from '../../core/placement/candidates/priorities.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
 
 export interface FailableComponent {
   /** The kind of component. A `card` is a physical NIC that several VLAN interfaces share. */
@@ -19,7 +21,8 @@ export interface FailableComponent {
     | 'target'
     | 'serial line'
     | 'routing daemon'
-    | 'provider';
+    | 'provider'
+    | 'service';
   /** The name of the component, such as `alpha.eth0`, `left` or `alpha`. */
   name: string;
   /** The node that the component belongs to. */
@@ -72,6 +75,31 @@ export function listComponents(situation: WhatIfClusterInput): FailableComponent
   if (packagesUsingProvider(cluster).length > 0 && !deviations.providerFailing)
     parts.push({ kind: 'provider', name: 'API', ways: [['provider-fail'], ['provider-throttle 60s']] });
   return parts;
+}
+
+/**
+ * Returns the service of each package on its active node, if a health check or the monitor of a program would notice its failure.
+ * `holders` maps each running package to its node.
+ */
+export function listServiceComponents({ packages }: Cluster, holders: Record<string, string>): FailableComponent[] {
+  return packages.flatMap((pkg): FailableComponent[] => {
+    const node = holders[pkg.name];
+    const ways = node === undefined ? [] : serviceFailures(pkg, node);
+    return ways.length === 0 ? [] : [{ kind: 'service', name: pkg.name, node: node!, ways }];
+  });
+}
+
+function serviceFailures(pkg: Package, node: string): string[][] {
+  const { name, checks = [] } = pkg;
+  const stop = `service-off ${node} ${name}`;
+  // A check of a file or an interface would keep passing, so it must not hasten the failover.
+  const failing = checks.flatMap((check, i) => (testsService(check, node) ? `${stop} ${i + 1}` : []));
+  const stops = failing.length === 0 ? [] : [failing.length === checks.length ? [stop] : failing];
+  const crashes = programsInStartOrder(pkg).flatMap(({ kind, commands, isRouting, hostname }, i) => {
+    const isWatched = kind === 'service' || commands.monitor !== undefined;
+    return isWatched && !isRouting && hostname === undefined ? [[`program-die ${node} ${name} ${i + 1}`]] : [];
+  });
+  return [...stops, ...crashes];
 }
 
 function nicComponent(node: string, nic: string): FailableComponent {

@@ -6,7 +6,7 @@ import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
 import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
 import type { WhatIfClusterInput } from './situation.js';
-import { servicesLostIn, type AuditCaseResult } from './audit-case.js';
+import { isServiceFault, servicesLostIn, type AuditCaseResult } from './audit-case.js';
 
 export interface AuditFinding {
   /** The kind of component. `quorum` and `heartbeat` concern the cluster as a whole. */
@@ -32,9 +32,9 @@ export function findSinglePointsOfFailure(
   ];
 }
 
-/** Returns whether the simulated case reveals a single point of failure. */
+/** Returns whether the simulated case reveals a single point of failure. A failed service is judged only by a limit or a comparison. */
 export function revealsSinglePointOfFailure(trial: AuditCaseResult): boolean {
-  return servicesLostIn(trial).length > 0 || trial.twoHolders.length > 0;
+  return !isServiceFault(trial) && (servicesLostIn(trial).length > 0 || trial.twoHolders.length > 0);
 }
 
 function servicesLost(situation: WhatIfClusterInput, singles: readonly AuditCaseResult[]): AuditFinding[] {
@@ -156,6 +156,8 @@ function suggestFix(
       return BGP_CHECK_ADVICE;
     case 'provider':
       return PROVIDER_FIX;
+    case 'service':
+      return packagesFix(cluster, new Set([part.name]));
   }
 }
 
@@ -312,7 +314,7 @@ function heartbeatFindings(
   if (privates.every(isBroken))
     return finding(`${isDown}, so some heartbeats depend entirely on the public network.`, repair);
   const showing = singles.filter(
-    ({ rerouted, parts }) => rerouted.length > 0 && parts[0]!.kind !== 'daemon' && parts[0]!.kind !== 'node',
+    ({ rerouted, parts }) => rerouted.length > 0 && !['daemon', 'node', 'service'].includes(parts[0]!.kind),
   );
   if (showing.length === 0) return [];
   if (downNics.length > 0)

@@ -46,7 +46,7 @@ export async function runAuditCases(
     await runWorkerPool<WorkerTask, Answer>({
       script,
       name: JOB,
-      jobs,
+      jobs: Math.min(jobs, orders.length),
       next,
       onAnswer: recordResult,
       ...(signal && { signal }),

@@ -31,6 +31,7 @@ import { isBadLinkHandled, qualityObservationMs } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import type { FailingCheck, WhatIfClusterInput } from './situation.js';
 import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/fencing/exclusive.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
 
 export interface SimulationResult {
   /** The time of the first fault on the report's clock. */
@@ -78,8 +79,7 @@ export function buildWhatIfScenario(
   const { topology, cluster, targets } = buildSimulationModel(situation);
   // The golden ratio spreads the fault times evenly for any number of seeds.
   const phase = (seed * 0.618_033_988_75) % 1;
-  const fromMs =
-    LEAD_MS + Math.round(phase * 2 * Math.max(situation.cluster.timing.heartbeatMs, situation.cluster.timing.pollMs));
+  const fromMs = LEAD_MS + Math.round(phase * detectionCycleMs(situation.cluster, timedFaults));
   const before = faultsToReproduce(situation).flat();
   const steps = timedFaults.flatMap(({ at, fault }) =>
     toLabFaults(situation, targets, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
@@ -111,6 +111,18 @@ export function buildWhatIfScenario(
       always,
     },
   };
+}
+
+/** Returns the longest interval at which the cluster looks for these faults. Their downtime depends on their moment within it. */
+function detectionCycleMs({ timing, packages }: Cluster, timedFaults: readonly TimedFault[]): Ms {
+  const intervals = timedFaults.flatMap(({ fault: text }) => {
+    const fault = parseFault(text);
+    const pkg = packages.find(({ name }) => 'package' in fault && name === fault.package);
+    if (pkg === undefined) return [];
+    const watchers = fault.fault === 'service-off' ? (pkg.checks ?? []) : programsInStartOrder(pkg);
+    return watchers.flatMap(({ everyMs, detectsCrash }) => (detectsCrash ? [] : everyMs));
+  });
+  return Math.max(2 * timing.heartbeatMs, 2 * timing.pollMs, ...intervals);
 }
 
 /** The faults that end by themselves and can therefore be injected again. */

@@ -2,6 +2,7 @@
  * Describes a cluster as it is now, or as its configuration file defines it. It is plain data because it is sent to
  * worker processes.
  */
+import { createHash } from 'node:crypto';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
@@ -72,6 +73,8 @@ export interface WhatIfClusterInput {
   node: string | null;
   /** The content of the configuration file as written. */
   file: Record<string, unknown>;
+  /** The SHA-256 digest of the file's text. */
+  fileDigest: string;
   cluster: Cluster;
   wiring: InferredWiring;
   /** The nodes of the packages whose planned moves are not relayed, according to the status. */
@@ -111,6 +114,7 @@ export function whatIfInputFromConfig(text: string, path: string): WhatIfCluster
     from: 'file',
     node: null,
     file: parseConfigYaml(text).value as Record<string, unknown>,
+    fileDigest: createHash('sha256').update(text).digest('hex'),
     cluster,
     wiring: inferWiring(cluster),
     deviations: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },

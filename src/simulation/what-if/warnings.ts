@@ -34,10 +34,6 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
   ];
 }
 
-/**
- * Returns warnings about health checks. The simulated clients only ping addresses, so no simulation can assess the
- * services behind them.
- */
 function healthCheckWarnings({ cluster, deviations }: WhatIfClusterInput): string[] {
   return cluster.packages.flatMap(({ name, nodes, checks }) => {
     if (checks === undefined) return [];

@@ -184,3 +184,8 @@ function freeName(name: string, taken: readonly string[]): string {
     if (!taken.includes(candidate)) return candidate;
   }
 }
+
+/** Returns the physical NIC of an interface, such as `alpha.eth0` for the VLAN `alpha.eth0.20`. */
+export function cardOf(nic: string): string {
+  return nic.split('.').slice(0, 2).join('.');
+}

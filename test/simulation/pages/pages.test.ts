@@ -161,6 +161,10 @@ describe('an audit', () => {
     cluster: HOSTILE_HTML,
     from: 'file',
     node: null,
+    version: '0.9.0',
+    date: '2027-01-02T03:04:05.000Z',
+    fileDigest: 'f00d'.repeat(16),
+    digest: 'beef'.repeat(16),
     assumed: ['one switch'],
     cautions: ['plans form a circle'],
     findings: [
@@ -230,6 +234,9 @@ describe('an audit', () => {
       'beta (was alpha)',
       'one switch',
       'longest downtime with automatic recovery 960 ms',
+      'Version: baton 0.9.0',
+      'Date: 2027-01-02 03:04:05 UTC',
+      'f00d'.repeat(16),
     ])
       expect(text).toContain(words);
     expect(textOf(renderAuditReport({ ...audit, findings: [] }))).toContain('single points of failure none');

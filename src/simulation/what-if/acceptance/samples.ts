@@ -1,0 +1,44 @@
+/** Repeats a fault at several moments, because its downtime depends on when it occurs between two heartbeats, polls or checks. */
+import type { Ms } from '../../../core/input.js';
+import { servicesLostIn, type AuditCaseResult } from '../audit-case.js';
+import type { CaseSimulator } from '../audit.js';
+import type { WhatIfClusterInput } from '../situation.js';
+
+const RUNS = 7;
+
+/** Holds the runs of each fault of one cluster. Each fault is identified by the result of its first run. */
+export class FaultSamples {
+  readonly #situation: WhatIfClusterInput;
+  readonly #simulate: CaseSimulator;
+  readonly #repeats = new Map<AuditCaseResult, AuditCaseResult[]>();
+
+  constructor(situation: WhatIfClusterInput, simulate: CaseSimulator) {
+    this.#situation = situation;
+    this.#simulate = simulate;
+  }
+
+  async repeat(trials: readonly AuditCaseResult[]): Promise<void> {
+    const fresh = [...new Set(trials)].filter((trial) => !this.#repeats.has(trial));
+    const seeds = Array.from({ length: RUNS - 1 }, (_, i) => i + 2);
+    const cases = fresh.flatMap(({ parts, faults }) => seeds.map((seed) => ({ parts, faults, seed })));
+    const results = await this.#simulate(this.#situation, cases);
+    for (const trial of fresh) this.#repeats.set(trial, results.splice(0, seeds.length));
+  }
+
+  /** Returns the downtime of the package or address in each run of the fault, from the shortest to the longest. */
+  downtimes(trial: AuditCaseResult, subject: string): Ms[] {
+    const runs = [trial, ...(this.#repeats.get(trial) ?? [])];
+    return runs.map((run) => downtimeIn(run, subject)).sort((a, b) => (a === b ? 0 : a - b));
+  }
+}
+
+/** Returns Infinity if the package or address stays down until the fault is repaired. */
+export function downtimeIn(trial: AuditCaseResult, subject: string): Ms {
+  if (servicesLostIn(trial).includes(subject)) return Infinity;
+  return trial.effects.find((effect) => effect.subject === subject)?.downtimeMs ?? 0;
+}
+
+/** Returns the packages or addresses that were served before the fault. */
+export function subjectsOf({ effects }: AuditCaseResult): string[] {
+  return effects.flatMap(({ subject, before }) => (before === null ? [] : subject));
+}

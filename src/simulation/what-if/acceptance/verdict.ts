@@ -1,0 +1,121 @@
+/** Decides whether an audit accepts a cluster. The exit code and every report of `baton audit` follow this verdict. */
+import { formatConfigDuration } from '../../../config/values/duration.js';
+import type { Ms } from '../../../core/input.js';
+import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
+import { createCaseSimulator, runCompleteAudit, type AuditOptions, type AuditResult } from '../audit.js';
+import type { AuditFinding } from '../finding.js';
+import type { WhatIfClusterInput } from '../situation.js';
+import { compareAudits, type AuditComparison, type SampledAudit } from './comparison.js';
+import { downtimeIn, FaultSamples, subjectsOf } from './samples.js';
+import { describeChange, describeDowntime, describeUnjudged } from './wording.js';
+
+export interface AcceptanceCriteria {
+  maxDowntimeMs?: Ms;
+  /** The earlier configuration to compare with. */
+  against?: { path: string; situation: WhatIfClusterInput };
+}
+
+export interface AuditVerdict {
+  isAccepted: boolean;
+  maxDowntimeMs?: Ms;
+  comparison?: AuditComparison & { path: string; fileDigest: string };
+  /** Every simulated fault, with the reasons for which it fails the audit. */
+  faults: { fault: string; failures: string[] }[];
+  /** The reasons that belong to no single fault. */
+  failures: string[];
+}
+
+export interface JudgedAudit extends AuditResult {
+  verdict: AuditVerdict;
+}
+
+interface Failure {
+  /** The line of the fault, or null if the failure concerns the cluster as a whole. */
+  fault: string | null;
+  text: string;
+}
+
+/** Runs the audit and judges it. Throws a `SimulationError` if any fault could not be simulated. */
+export async function runJudgedAudit(
+  situation: WhatIfClusterInput,
+  { maxDowntimeMs, against }: AcceptanceCriteria,
+  options: AuditOptions,
+): Promise<JudgedAudit> {
+  const simulate = createCaseSimulator(options);
+  const run = async (input: WhatIfClusterInput): Promise<SampledAudit> => ({
+    ...(await runCompleteAudit(input, options.double, simulate)),
+    samples: new FaultSamples(input, simulate),
+  });
+  const audit = await run(situation);
+  const { report, pairs } = audit;
+  const comparison = against && {
+    path: against.path,
+    fileDigest: against.situation.fileDigest,
+    ...(await compareAudits(audit, await run(against.situation))),
+  };
+  const failures = comparison
+    ? comparisonFailures(report, comparison)
+    : [...findingFailures(report, report.findings), ...report.unjudged.map(unjudgedFailure)];
+  if (maxDowntimeMs !== undefined) failures.push(...(await limitFailures(audit, maxDowntimeMs, against !== undefined)));
+  const textsOf = (fault: string | null): string[] => failures.flatMap((it) => (it.fault === fault ? it.text : []));
+  const lines = [...new Set([...report.singles, ...pairs].map(faultLine))];
+  const verdict: AuditVerdict = {
+    isAccepted: failures.length === 0,
+    ...(maxDowntimeMs !== undefined && { maxDowntimeMs }),
+    ...(comparison && { comparison }),
+    faults: lines.map((fault) => ({ fault, failures: textsOf(fault) })),
+    failures: textsOf(null),
+  };
+  return { ...report, verdict };
+}
+
+function findingFailures({ singles }: AuditResult, findings: readonly AuditFinding[], prefix = ''): Failure[] {
+  return findings.flatMap(({ text, faults }): Failure[] => {
+    const revealing = singles.filter((trial) => faults.includes(trial.faults.join(', '))).map(faultLine);
+    return (revealing.length > 0 ? [...new Set(revealing)] : [null]).map((fault) => ({ fault, text: prefix + text }));
+  });
+}
+
+function unjudgedFailure(name: string): Failure {
+  return { fault: null, text: describeUnjudged(name) };
+}
+
+function comparisonFailures(report: AuditResult, comparison: AuditComparison): Failure[] {
+  return [
+    ...comparison.worse.map((change) => ({ fault: change.fault, text: describeChange(change) })),
+    ...comparison.newSplitBrains.map((fault) => ({ fault, text: 'The fault now causes split brain.' })),
+    ...findingFailures(report, comparison.newFindings, 'New single point of failure: '),
+    ...comparison.newlyUnjudged.map(unjudgedFailure),
+    ...comparison.newlyUnwatched.map((name) => ({
+      fault: null,
+      text: `No health check or monitor would notice a failure of the service of package ${name} any more.`,
+    })),
+  ];
+}
+
+/**
+ * Judges the longest downtime of several runs. A comparison decides about the faults without recovery, so that an accepted single
+ * point of failure stays accepted. No cluster recovers from every pair of faults.
+ */
+async function limitFailures(
+  { report, pairs, samples }: SampledAudit,
+  limitMs: Ms,
+  isCompared: boolean,
+): Promise<Failure[]> {
+  const judged = [...report.singles, ...pairs].flatMap((trial) =>
+    subjectsOf(trial)
+      .filter((subject) => downtimeIn(trial, subject) < Infinity || (!isCompared && trial.parts.length === 1))
+      .map((subject) => ({ trial, subject })),
+  );
+  // A check can notice a dead service at once, or only after its whole interval.
+  const isInDoubt = (trial: AuditCaseResult, ms: Ms): boolean =>
+    ms <= limitMs && (isServiceFault(trial) || 2 * ms > limitMs);
+  await samples.repeat(
+    judged.flatMap(({ trial, subject }) => (isInDoubt(trial, downtimeIn(trial, subject)) ? trial : [])),
+  );
+  return judged.flatMap(({ trial, subject }): Failure[] => {
+    const longestMs = samples.downtimes(trial, subject).at(-1)!;
+    const text = `${subject} is down ${describeDowntime(longestMs)}, which exceeds the limit of ${formatConfigDuration(limitMs)}.`;
+    return longestMs > limitMs ? [{ fault: faultLine(trial), text }] : [];
+  });
+}
