@@ -11,7 +11,7 @@ import { withoutZone } from '../../src/core/wire/ip.js';
 import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
 import { isReachabilityFault, isRoutingFault, type ArbiterFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { scenarioFaults } from '../scenario/scenario-faults.js';
+import { faultsOnBondPorts, scenarioFaults } from '../scenario/scenario-faults.js';
 import { withStandIns } from '../scenario/stand-ins.js';
 import { LabIsolation } from './isolation.js';
 import { installLaterFile } from './later-file.js';
@@ -377,6 +377,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   async #inject(fault: Fault): Promise<UndoFault | null> {
     if (!this.#wire) throw new Error('the test network has not been built yet');
+    const onPorts = faultsOnBondPorts(this.#scenario!.topology, fault);
+    if (onPorts) return this.#injectAll(onPorts);
     if (isReachabilityFault(fault)) return injectReachabilityFault(this.#wire, this.#scenario!, fault);
     if (isRoutingFault(fault)) throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     switch (fault.fault) {
@@ -479,6 +481,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
         return keepFirewallBusy(this.#wire, fault.node, labDirectory(this.#prefix));
       case 'drift':
         throw new Error('clock drift is available only in the simulator, because network namespaces share one clock');
+      case 'drop-vlan':
       case 'source-guard':
       case 'filter-addresses':
       case 'suppress-arp':
@@ -505,6 +508,11 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'start':
         throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     }
+  }
+
+  async #injectAll(faults: readonly Fault[]): Promise<UndoFault | null> {
+    const undos = (await Promise.all(faults.map((fault) => this.#inject(fault)))).filter((undo) => undo !== null);
+    return undos.length === 0 ? null : combineUndos(undos);
   }
 
   async #injectArbiterFault(fault: ArbiterFault): Promise<UndoFault | null> {

@@ -10,6 +10,7 @@ import type { LabUnavailableReason } from '../lab.js';
 import { lagUnavailableReason } from './lag.js';
 import { proberExecutablePath } from './prober.js';
 import { runToolSync } from '../host-tool.js';
+import { scenarioFaults } from '../scenario/scenario-faults.js';
 
 /** Maps each program that the lab runs to the Debian package that provides it. */
 const PROGRAMS: Record<string, string> = { ip: 'iproute2', nft: 'nftables' };
@@ -25,6 +26,8 @@ const ARBITER_PROGRAMS: Record<string, string> = { etcd: 'etcd-server', etcdctl:
 export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableReason {
   if (scenario?.topology.router ?? scenario?.topology.provider)
     return 'a topology with a router or a provider runs only in the simulator. Use --on simulator';
+  if (Object.keys({ ...scenario?.topology.vlans, ...scenario?.topology.untagged }).length > 0)
+    return 'the switches of the kernel lab have no VLANs. Use --on simulator';
   const unsupported = scenario ? [...withStandIns(scenario).unsupported] : [];
   if (unsupported.length > 0) return `the kernel lab has no stand-in for ${unsupported.join(', ')}. Use --on simulator`;
   if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
@@ -43,11 +46,11 @@ function missingProgramsMessage(programs: Readonly<Record<string, string>>): str
   return `running on the kernel needs ${missing.join(', ')}. Run: apt-get install ${missing.map((name) => programs[name]).join(' ')}`;
 }
 
-function programsNeededBy({ topology, before, steps }: Scenario): Record<string, string> {
-  const faults = [...before, ...steps.flatMap(({ fault }) => fault ?? [])];
+function programsNeededBy(scenario: Scenario): Record<string, string> {
+  const { topology } = scenario;
   const hasArbiter = topology.arbiter !== undefined;
-  const isTraced = faults.some(
-    (fault) => fault.startsWith('kill-at') || (hasArbiter && fault.startsWith('arbiter-slow')),
+  const isTraced = scenarioFaults(scenario).some(
+    ({ fault }) => fault === 'kill-at' || (hasArbiter && fault === 'arbiter-slow'),
   );
   return {
     ...(hasArbiter && ARBITER_PROGRAMS),

@@ -78,6 +78,8 @@ const FAULTS = {
   cut: [nic],
   /** Drops frames while the carrier stays up. `in` means toward the node. */
   drop: [direction, nic],
+  /** Drops the frames of one VLAN on a cable, like a switch port that lacks the VLAN. It works only in the simulator. */
+  'drop-vlan': [direction, nic, requiredArg('id', positiveIntegerParser('the VLAN ID'))],
   /** Enables port security: the switch port accepts only frames from the NIC's own MAC. */
   'bind-port': [nic],
   /** Makes the switch port drop the node's packets that have another host's source address. It works only in the simulator. */
@@ -459,6 +461,18 @@ export function parseFault(text: string): Fault {
   return fault;
 }
 
+/** Splits a line with several faults, as `baton audit` prints it. */
+export function splitFaultLine(line: string): string[] {
+  return line.split(/\s+\+\s+|,\s+/);
+}
+
+/** Returns the fault's text with another name in place of one of its arguments. */
+export function withArgument(text: string, name: string, replacement: string): string {
+  const [verb = '', ...words] = text.trim().split(/\s+/);
+  const index = words.indexOf(name);
+  return [verb, ...words.map((word, i) => (i === index ? replacement : word))].join(' ');
+}
+
 function isOmitted({ isOptional, form, keyword }: FaultArgument, word: string | undefined): boolean {
   if (word === undefined) return isOptional;
   return keyword === undefined ? form?.test(word) === false : word !== keyword;
@@ -474,6 +488,16 @@ function checkLossFault({ at, trunk, direction, forMs, everyMs }: LossFault, sur
     throw new Error(`loss needs an interface or a trunk before "${direction}"`);
   if (everyMs !== undefined && (forMs === undefined || forMs >= everyMs))
     throw new Error('a repeated burst must be shorter than its period, as in "for 1s every 30s"');
+}
+
+const CABLE_FAULTS: readonly Fault['fault'][] = [
+  ...(['cut', 'drop', 'drop-vlan', 'flap', 'loss', 'delay', 'clog', 'saturate', 'small-frames'] as const),
+  ...(['corrupt', 'duplicate', 'reorder', 'bind-port', 'source-guard', 'filter-addresses'] as const),
+];
+
+/** Returns whether the fault acts on a cable or a switch port. A bond has none of its own. */
+export function isCableFault({ fault }: Fault): boolean {
+  return CABLE_FAULTS.includes(fault);
 }
 
 /** Returns how long a fault that ends by itself keeps disturbing a cable, or 0 for any other fault. */

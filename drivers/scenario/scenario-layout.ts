@@ -71,9 +71,17 @@ function describeNode({ topology }: Scenario, file: WrittenFile, name: string): 
   const lags = topology.lags[name] ?? {};
   const cards = topology.nodes[name] ?? {};
   const bundled = Object.values(lags).flatMap(({ ports }) => ports);
-  const names = [...Object.keys(cards).filter((card) => !bundled.includes(card)), ...Object.keys(lags)];
+  const vlans = topology.vlans?.[name] ?? {};
+  const isUsed = (nic: string): boolean =>
+    nets.some(([, given]) => [given?.primary, given?.standby].flat().includes(nic));
+  // A device that only carries VLANs is shown as those VLANs.
+  const devices = [...Object.keys(cards).filter((card) => !bundled.includes(card)), ...Object.keys(lags)].filter(
+    (nic) => isUsed(nic) || !Object.values(vlans).some(({ on }) => on === nic),
+  );
+  const names = [...devices, ...Object.keys(vlans)];
   const nics = names.map((nic): ScenarioLayoutNic => {
-    const ports = lags[nic]?.ports ?? [nic];
+    const device = vlans[nic]?.on ?? nic;
+    const ports = lags[device]?.ports ?? [device];
     const [net, written] = nets.find(([, given]) => [given?.primary, given?.standby].flat().includes(nic)) ?? [];
     return {
       name: nic,

@@ -84,6 +84,8 @@ export const providerSchema = z.strictObject({
   takes: duration.default(2000),
 });
 
+const vlanId = z.number().int().min(1).max(4094);
+
 const topology = z.strictObject({
   switches: z.array(name).min(1),
   /** The links between switches. `left-right` connects the switches `left` and `right`. */
@@ -102,6 +104,13 @@ const topology = z.strictObject({
       ),
     )
     .default({}),
+  /** Maps each node's VLAN interfaces to their ID and to the NIC or bond that they are on. It works only in the simulator. */
+  vlans: z.record(name, z.record(z.string(), z.strictObject({ on: z.string(), id: vlanId }))).optional(),
+  /**
+   * Maps switch ports to the VLAN of their untagged frames. A port is named after what is plugged into it: `alpha.eth0`,
+   * `client.eth0`, `router.SWITCH`, or a trunk, whose first switch has the port.
+   */
+  untagged: z.record(z.string(), vlanId).optional(),
   clients: z.record(name, client).default({}),
   fences: z.record(name, fenceDevice).default({}),
   router: routerSchema.optional(),
@@ -334,7 +343,9 @@ export const scenarioSchema = z.strictObject({
 export type Scenario = z.infer<typeof scenarioSchema> & {
   name: string;
   /** The configuration file that the scenario names, and what was assumed about its cluster. */
-  clusterFile?: { path: string; assumed: string[] };
+  clusterFile?: { path: string; assumed: string[]; hasTieBreaker: boolean };
+  /** Maps a fault as it is written to the faults that the lab injects for it, if the topology has other names. */
+  resolvedFaults?: Record<string, string[]>;
   /** What the file asks for without any effect. */
   warnings?: string[];
 };

@@ -80,7 +80,7 @@ const fenceCommand: Rule = ({ value }, { topology }) => {
 
 const etcd: Rule = ({ value }, { topology }) =>
   isRecord(value) && Object.hasOwn(topology.clients, topology.arbiter ?? '')
-    ? replacedBy("the lab's etcd", { etcd: { endpoints: value['endpoints'] } })
+    ? replacedBy("the lab's arbiter", { etcd: { endpoints: value['endpoints'] } })
     : 'no-stand-in';
 
 const disk: Rule = ({ value }) =>

@@ -52,6 +52,7 @@ import { AddressOwnerWatcher } from './watcher.js';
 import { SimulationEnvironment } from './wire.js';
 import { FaultStateError } from '../scenario/scenario-error.js';
 import { FaultHistory } from '../fault-history.js';
+import { faultsOnBondPorts, scenarioFaults } from '../scenario/scenario-faults.js';
 
 /** The time before any daemon starts, long enough for the kernels to set up their link-local addresses. */
 const SETTLE_MS: Ms = 3000;
@@ -145,7 +146,7 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.forNode(name)]));
     buildNetwork(this.#network, scenario, (name) => clusters.get(name)!);
     connectRouter(this.#network, scenario.topology, (name) => clusters.get(name)!);
-    if ([...scenario.before, ...scenario.steps.map(({ fault }) => fault)].some((fault) => fault?.startsWith('replay')))
+    if (scenarioFaults(scenario).some(({ fault }) => fault === 'replay'))
       for (const bridge of bridges.values()) bridge.record();
     const later = [...clusters.keys()].map((name) => files.forNode(name, true));
     const all = [...clusters.values(), ...later, ...files.applicable()];
@@ -351,9 +352,10 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       throw new FaultStateError(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     this.#note('world', `fault ${key}`);
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
-    const heal = injectFault(this.#network, fault);
-    if (heal) {
-      this.#healing.set(key, { fault, heal });
+    const parts = faultsOnBondPorts(this.#scenario!.topology, fault) ?? [fault];
+    const heals = parts.flatMap((part) => injectFault(this.#network, part) ?? []);
+    if (heals.length > 0) {
+      this.#healing.set(key, { fault, heal: () => heals.forEach((heal) => heal()) });
       this.#faultHistory.begin(fault, this.#network.sim.clock.now);
     } else if (fault.fault === 'loss') this.#trackBurst(fault);
     this.onFault?.(fault, 'injected');

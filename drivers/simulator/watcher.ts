@@ -6,7 +6,6 @@
 import { withoutZone } from '../../src/core/wire/ip.js';
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import { Port } from './network/bridge.js';
-import type { Cable } from './network/cable.js';
 import type { Host } from './host/host.js';
 import { Macvlan } from './kernel/macvlan.js';
 import type { Network } from './network/network.js';
@@ -147,7 +146,7 @@ export class AddressOwnerWatcher {
 function answers(host: Host, address: string): boolean {
   if (!host.powered || !host.gate.acceptsNewTraffic(address)) return false;
   for (const nic of host.nics.values())
-    if (nic.admin && isOn(host, nic, address) && cableOf(nic)?.closed !== true) return true;
+    if (nic.admin && isOn(host, nic, address) && nic.device.cable?.closed !== true) return true;
   return false;
 }
 
@@ -156,14 +155,12 @@ function isOn(host: Host, nic: Nic, id: string): boolean {
   return nic.has(address) && host.gate.idOn(nic.name, address) === id;
 }
 
-function cableOf(nic: Nic): Cable | null | undefined {
-  return nic instanceof Macvlan ? nic.below.cable : nic.cable;
-}
-
 function isVisibleToClients(host: Host, address: string): boolean {
   for (const nic of host.nics.values()) {
     if (!isOn(host, nic, address)) continue;
-    const lower = nic instanceof Macvlan ? nic.below : nic;
+    const { vlan } = nic instanceof Macvlan ? nic.below : nic;
+    if (vlan && !(vlan.cable!.passes(0) && vlan.cable!.passes(1))) continue;
+    const lower = nic.device;
     const outlets = lower.lag?.ports.filter((port) => lower.lag!.isActive(port)) ?? [lower];
     for (const { cable } of outlets) {
       if (!cable?.passes(0) || !cable.passes(1)) continue;

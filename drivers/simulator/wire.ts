@@ -99,6 +99,8 @@ export interface Frame {
   destination: string;
   source: string;
   etherType: number;
+  /** The ID in the frame's IEEE 802.1Q tag, which is not part of `bytes`. */
+  vlan?: number | undefined;
   /** The bytes of the whole frame. They are empty if `packet` or `datagram` describes the payload. */
   bytes: Uint8Array;
   packet?: Packet;

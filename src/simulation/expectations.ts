@@ -18,7 +18,7 @@ import {
   packageAddresses,
   scenarioAfterConfigChange,
 } from '../../drivers/scenario/floating.js';
-import { parseFault } from '../../drivers/scenario/fault.js';
+import { scenarioFaults } from '../../drivers/scenario/scenario-faults.js';
 import { withoutZone } from '../core/wire/ip.js';
 import { macvlanName } from '../core/wire/macvlan.js';
 import { parseNicRef } from '../../drivers/scenario/fault-argument.js';
@@ -435,8 +435,7 @@ export async function checkInvariantsAfterRun(
   // The simulator already checks the following rules continuously.
   if (lab.name === 'simulator') return wrong;
   const { excused } = scenario.always;
-  const faults = scenario.steps.flatMap(({ fault }) => (fault === undefined ? [] : parseFault(fault)));
-  const killed = faults.flatMap((fault) => (fault.fault === 'kill-at' ? fault.node : []));
+  const killed = scenarioFaults(scenario).flatMap((fault) => (fault.fault === 'kill-at' ? fault.node : []));
   if (!excused.includes('S8')) wrong.push(...violations('S8', findMacFlaps(lab.macLocations(), lab.journal(), killed)));
   if (excused.includes('S3')) return wrong;
   const truths: Record<string, NodeKernelState> = {};

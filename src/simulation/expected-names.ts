@@ -1,10 +1,11 @@
 /** Finds the names in a scenario's expectations that do not exist. A check for the absence of such a thing would always pass. */
 import type { Expectation, Scenario } from '../../drivers/scenario/scenario.js';
-import { unknownNameMessage, type ConfigFinding, type ConfigKeyPath } from '../config/problem.js';
+import type { ConfigFinding, ConfigKeyPath } from '../config/problem.js';
 import { EVENT_CATALOG } from '../core/event-catalog.js';
 import { formatIp, parseIp } from '../core/wire/ip.js';
 import { isRecord } from '../core/wire/json-part.js';
 import { CATALOG } from '../render/alarm/catalog.js';
+import { describeUnknownName, whyUnknownInterface } from './known-names.js';
 
 type Kind = 'node' | 'package' | 'address' | 'alarm' | 'event';
 
@@ -104,7 +105,22 @@ export function findUnknownExpectedNames(scenario: Scenario): ConfigFinding[] {
   );
   for (const address in scenario.always.outage)
     used.push({ kind: 'address', name: plainAddress(address), path: ['always', 'outage', address] });
-  return used
+  const unknown = used
     .filter(({ kind, name }) => !known[kind].includes(name))
-    .map(({ kind, name, path }) => ({ path, text: unknownNameMessage(kind, name, known[kind]) }));
+    .map(({ kind, name, path }) => ({ path, text: describeUnknownName(kind, name, known[kind]) }));
+  return [...unknown, ...findUnknownExpectedInterfaces(scenario)];
+}
+
+function findUnknownExpectedInterfaces(scenario: Scenario): ConfigFinding[] {
+  return scenario.steps.flatMap(({ expect: { health = {}, ports = {}, carried = {} } = {} }, i) =>
+    [
+      ...Object.keys(health).map((key) => ({ field: 'health', key, name: key })),
+      ...Object.keys(ports).map((key) => ({ field: 'ports', key, name: key })),
+      ...Object.entries(carried).map(([key, name]) => ({ field: 'carried', key, name })),
+    ].flatMap(({ field, key, name }) => {
+      const [node = '', ...nic] = name.split('.');
+      const text = node in scenario.topology.nodes ? whyUnknownInterface(scenario, node, nic.join('.')) : null;
+      return text === null ? [] : { path: ['steps', i, 'expect', field, key], text };
+    }),
+  );
 }

@@ -31,6 +31,8 @@ import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.j
 import { FileLimitError } from '../config/reading/bounded-file.js';
 import { shellWord } from '../config/shell-quote.js';
 import { findStepFiles } from './step-files.js';
+import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
+import { withResolvedFaults } from './fault-names.js';
 
 /** Returns the directory of the scenarios that ship with baton. */
 function scenarioDirectory(): string {
@@ -105,11 +107,14 @@ export function parseScenario(text: string, path: string): Scenario {
     throw new ScenarioError(truncateProblemList(messages));
   };
   const schema = isRecord(value) && typeof value['cluster'] === 'string' ? namedClusterScenarioSchema : scenarioSchema;
-  const parsed = unlessTooManyErrors(() => schema.safeParse(value));
+  const parsed = unlessTooManyErrors(() => schema.safeParse(value, { reportInput: true }));
   if (parsed === null) return refuse([TOO_MANY_ERRORS]);
   if (!parsed.success) return refuse(parsed.error.issues.flatMap(findings));
-  const whole = namesClusterFile(parsed.data) ? loadNamedCluster(parsed.data, path, refuse) : parsed.data;
-  const scenario = loadStepFiles({ ...whole, name: basename(path).replace(/\.ya?ml$/, '') }, path, refuse);
+  const name = basename(path).replace(/\.ya?ml$/, '');
+  const whole = namesClusterFile(parsed.data)
+    ? loadNamedCluster({ ...parsed.data, name }, path, refuse)
+    : withResolvedFaults(withImpliedVlans({ ...parsed.data, name }));
+  const scenario = loadStepFiles(whole, path, refuse);
   const wrong = findScenarioMistakes(scenario);
   if (wrong.length > 0) return refuse(wrong.map(({ at, text }) => ({ path: [...at], text })));
   const warnings = findScenarioWarnings(scenario, value);
@@ -122,7 +127,11 @@ function namesClusterFile(written: { cluster: unknown }): written is NamedCluste
 
 type Refuse = (found: ConfigFinding[]) => never;
 
-function loadNamedCluster(written: NamedClusterScenario, scenarioFile: string, refuse: Refuse): Omit<Scenario, 'name'> {
+function loadNamedCluster(
+  written: NamedClusterScenario & { name: string },
+  scenarioFile: string,
+  refuse: Refuse,
+): Scenario {
   return useConfigurationFile({ name: written.cluster, at: ['cluster'] }, scenarioFile, refuse, (text, path) =>
     withNamedCluster(written, text, path),
   );
@@ -177,10 +186,28 @@ function readScenarioYaml(text: string, path: string): ParsedYaml {
   }
 }
 
+/** An example of each key that a scenario or a step needs. */
+const EXAMPLES: Record<string, string> = {
+  title: '"title: the address survives a power loss"',
+  cluster: '"cluster: ./cluster.yaml"',
+  steps: '"steps: [{ at: 5s, fault: power-off NODE }]"',
+  until: '"until: 10s"',
+  at: '"at: 5s"',
+};
+
 function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys')
     return issue.keys.map((key) => ({ path: [...path, key], text: 'unknown key' }));
+  if (issue.code === 'invalid_type' && issue.input === undefined) {
+    const example = EXAMPLES[path.length === 1 || path[0] === 'steps' ? String(path.at(-1)) : ''];
+    return [
+      {
+        path,
+        text: example === undefined ? 'this key is missing' : `this key is missing; write, for example, ${example}`,
+      },
+    ];
+  }
   const inner = issue.code === 'invalid_key' ? issue.issues[0] : undefined;
   return [{ path, text: inner === undefined ? issue.message : `expected ${inner.message}` }];
 }

@@ -4,6 +4,11 @@ import { unknownNameMessage } from '../config/problem.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
 import { isRecord } from '../core/wire/json-part.js';
+import { interfacesOf } from '../../drivers/scenario/implied-vlans.js';
+import { parsedCluster } from '../../drivers/scenario/parsed-cluster.js';
+import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
+import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
+import { describeUnknownName, whyUnknownInterface } from './known-names.js';
 
 export interface ScenarioMistake {
   /** The path of keys to the error in the scenario file. */
@@ -23,6 +28,8 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
   return [
     ...findWrongCables(topology),
     ...findSplitAggregates(topology),
+    ...findMissingInterfaces(scenario),
+    ...findUnknownCommandNodes(scenario),
     ...findTrafficWithoutLoad(scenario),
     ...findUnknownExpectedNames(scenario).map(({ path, text }) => ({ at: [...path], text })),
     ...injections.flatMap(({ at, fault }) => validateFault(scenario, fault).map((text) => ({ at, text }))),
@@ -62,6 +69,51 @@ function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMis
   );
 }
 
+/** An inline configuration may lack an interface on purpose, but a named file describes servers that have theirs. */
+function findMissingInterfaces(scenario: Scenario): ScenarioMistake[] {
+  const { topology, clusterFile, cluster } = scenario;
+  const { nodes, lags, vlans = {}, untagged = {}, clients, trunks, router } = topology;
+  const found: ScenarioMistake[] = [];
+  const expectAmong = (name: string, known: string[], ...at: string[]): void => {
+    if (!known.includes(name))
+      found.push({ at: ['topology', ...at], text: unknownNameMessage('interface', name, known) });
+  };
+  for (const [node, own] of Object.entries(lags))
+    for (const [name, { ports }] of Object.entries(own))
+      for (const port of ports) expectAmong(port, Object.keys(nodes[node] ?? {}), 'lags', node, name);
+  for (const [node, own] of Object.entries(vlans)) {
+    const bundled = Object.values(lags[node] ?? {}).flatMap(({ ports }) => ports);
+    const devices = Object.keys({ ...nodes[node], ...lags[node] }).filter((nic) => !bundled.includes(nic));
+    for (const [name, { on }] of Object.entries(own)) expectAmong(on, devices, 'vlans', node, name);
+  }
+  for (const { name, nets } of clusterFile ? (parsedCluster(cluster)?.nodes ?? []) : [])
+    for (const nic of name in nodes ? nets.flatMap(({ primary, standby }) => [primary, ...standby]) : []) {
+      if (interfacesOf(topology, name).includes(nic)) continue;
+      const text = `${clusterFile!.path} uses the interface ${nic}, which ${name} lacks. Add it under "nodes", "lags" or "vlans".`;
+      found.push({ at: ['topology', 'nodes', name], text });
+    }
+  if (found.length > 0) return found;
+  const ports = [
+    ...Object.entries(nodes).flatMap(([node, nics]) => Object.keys(nics).map((nic) => `${node}.${nic}`)),
+    ...Object.keys(clients).map((name) => `${name}.eth0`),
+    ...Object.keys(router?.ports ?? {}).map((name) => `router.${name}`),
+  ];
+  for (const name of Object.keys(untagged)) expectAmong(name, [...ports, ...trunks], 'untagged', name);
+  return found;
+}
+
+function findUnknownCommandNodes({ steps, topology }: Scenario): ScenarioMistake[] {
+  const nodes = Object.keys(topology.nodes);
+  return steps.flatMap((step, i) =>
+    (['do', 'ask'] as const).flatMap((key) => {
+      const [node] = step[key] === undefined ? [] : parseNodeCommand(step[key]);
+      return node === undefined || nodes.includes(node)
+        ? []
+        : { at: ['steps', i, key], text: describeUnknownName('node', node, nodes) };
+    }),
+  );
+}
+
 function findTrafficWithoutLoad({ topology, steps }: Scenario): ScenarioMistake[] {
   const clients = Object.values(topology.clients);
   if (clients.some(({ requests = [], sessions = [] }) => requests.length + sessions.length > 0)) return [];
@@ -85,23 +137,26 @@ export function findScenarioWarnings({ topology }: Scenario, written: unknown): 
 
 function validateFault(scenario: Scenario, text: string): string[] {
   try {
-    return findUnknownNames(scenario, parseFault(text)).map((what) => `${text}: ${what}`);
+    const faults = faultsOf(scenario, text).map(parseFault);
+    return [...new Set(faults.flatMap((fault) => findUnknownNames(scenario, fault)))].map((what) => `${text}: ${what}`);
   } catch (error) {
     return [`${text}: ${(error as Error).message}`];
   }
 }
 
-/**
- * Reports the names in the fault that the scenario does not define. NICs can be renamed, so the lab checks them
- * instead.
- */
+/** Reports the names in the fault that the scenario does not define. */
 function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
   const { switches, trunks, nodes, clients, fences, router } = scenario.topology;
   if (['router-off', 'bgp-off', 'stale-route', 'swap-provider-ids'].includes(fault.fault) && router === undefined)
     return ['the topology has no router'];
   const members = [...Object.keys(nodes), 'arbiter'];
   const named: [what: string, name: string, known: string[]][] = [];
-  if ('at' in fault && fault.at) named.push(['node', fault.at.node, Object.keys(nodes)]);
+  if ('at' in fault && fault.at) {
+    const { node, nic } = fault.at;
+    if (node in nodes) return [whyUnknownInterface(scenario, node, nic) ?? []].flat();
+    if (node in clients) named.push(['interface', `${node}.${nic}`, [`${node}.eth0`]]);
+    else named.push(['node', node, Object.keys(nodes)]);
+  }
   if ('node' in fault) named.push(['node', fault.node, Object.keys(nodes)]);
   if ('package' in fault && fault.package !== undefined)
     named.push(['package', fault.package, knownPackages(scenario)]);
@@ -118,5 +173,5 @@ function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
   if ('device' in fault) named.push(['fence device', fault.device, Object.keys(fences)]);
   if ('groups' in fault) for (const name of fault.groups.flat()) named.push(['node', name, members]);
   if ('from' in fault) for (const name of [fault.from, fault.to]) named.push(['node', name, members]);
-  return named.filter(([, name, known]) => !known.includes(name)).map((one) => unknownNameMessage(...one));
+  return named.filter(([, name, known]) => !known.includes(name)).map((one) => describeUnknownName(...one));
 }

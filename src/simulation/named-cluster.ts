@@ -8,6 +8,9 @@ import { packagesWithPrograms } from '../core/placement/programs.js';
 import { buildSimulationModel, quorumAt, type SimulationModel } from './what-if/model.js';
 import { failingCheckFault } from './what-if/reproduce-state.js';
 import { whatIfInputFromConfig, type WhatIfClusterInput } from './what-if/situation.js';
+import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
+import { withResolvedFaults } from './fault-names.js';
+import { arbiterKind } from './what-if/user-faults.js';
 
 type Topology = Scenario['topology'];
 
@@ -19,20 +22,25 @@ export const namedClusterScenarioSchema = scenarioSchema.extend({
 export type NamedClusterScenario = z.infer<typeof namedClusterScenarioSchema>;
 
 /** `text` is the content of the configuration file at `path`. Throws a `ClusterFileError` if it is invalid. */
-export function withNamedCluster(written: NamedClusterScenario, text: string, path: string): Omit<Scenario, 'name'> {
+export function withNamedCluster(
+  written: NamedClusterScenario & { name: string },
+  text: string,
+  path: string,
+): Scenario {
   const input = whatIfInputFromConfig(text, path);
   const derived = buildSimulationModel(input);
   const model = written.topology
     ? withOwnTopology(derived, input, written.topology, path)
     : withDerivedTopology(derived, input.cluster);
   const replicas = input.deviations.failingChecks.map(failingCheckFault);
-  return {
+  const scenario: Scenario = {
     ...written,
     topology: model.topology,
     cluster: withExplicitExclusive(model.cluster, input.cluster),
     before: [...new Set([...written.before, ...replicas])],
-    clusterFile: { path, assumed: model.assumed },
+    clusterFile: { path, assumed: model.assumed, hasTieBreaker: arbiterKind(input.cluster) === 'tie-breaker' },
   };
+  return written.topology ? withResolvedFaults(withImpliedVlans(scenario)) : withResolvedFaults(scenario, input.wiring);
 }
 
 /** The scenario's topology replaces the wiring. The fence devices and the provider still come from the file. */
@@ -102,6 +110,6 @@ function withExplicitExclusive(file: Scenario['cluster'], cluster: Cluster): Sce
 function describeHosts({ clients }: Topology): string[] {
   return Object.entries(clients).map(
     ([name, host]) =>
-      `the host ${name} (${host.addresses.join(', ')}) is assumed to be connected to switch ${host.switch}`,
+      `the host ${name} (${host.addresses.join(', ')}) is assumed to be connected to switch ${host.switch.split('/')[0]!}`,
   );
 }

@@ -113,6 +113,8 @@ export interface ScenarioReport extends RunConditions {
   setting: ScenarioLayout;
   /** The faults that were active before the daemons started. */
   before: string[];
+  /** Maps a fault as it is written to the faults that were injected for it, if they differ. */
+  resolvedFaults?: Record<string, string[]>;
   /** The periods in which each node answered for each virtual IP. */
   holds: OwnershipInterval[];
   /** The scenario time at which the run ended. Time 0 is when all daemons first responded. */
@@ -145,6 +147,7 @@ export function skippedReport(
     judged: [],
     setting: describeScenarioLayout(scenario),
     before: scenario.before,
+    ...(scenario.resolvedFaults && { resolvedFaults: scenario.resolvedFaults }),
     holds: [],
     endedAt: 0,
     tookMs: 0,

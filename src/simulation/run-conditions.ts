@@ -51,8 +51,13 @@ function describeOwnPorts(scenario: Scenario): string[] {
 
 function listStandIns(scenario: Scenario, lab: ScenarioBackendName): string[] {
   const { replaced, unsupported } = withStandIns(scenario);
-  if (lab === 'kernel') return [...replaced].map(([path, text]) => `${path} ${text}`);
-  return [...replaced.keys(), ...unsupported].map((path) => `${path} is simulated or left out`);
+  // The model of the cluster has already turned a tie-breaker into etcd.
+  const asWritten = (path: string): string =>
+    path === 'quorum.arbiter.etcd' && scenario.clusterFile?.hasTieBreaker
+      ? 'the tie-breaker (quorum.arbiter.baton)'
+      : path;
+  if (lab === 'kernel') return [...replaced].map(([path, text]) => `${asWritten(path)} ${text}`);
+  return [...replaced.keys(), ...unsupported].map((path) => `${asWritten(path)} is simulated or left out`);
 }
 
 function listHostCommands(scenario: Scenario): string[] {

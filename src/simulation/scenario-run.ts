@@ -42,6 +42,7 @@ import { measureDowntime, totalLength, type PackageDowntime } from './downtime/d
 import { lengthOf, type Period } from './downtime/periods.js';
 import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';
 import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
+import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
 
 export interface ScenarioRunOptions {
   /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
@@ -167,7 +168,7 @@ class ScenarioRun {
     for (const node of Object.keys(this.#scenario.topology.nodes))
       this.#context.initialRoutes[node] = (await this.#lab.kernelState(node)).routes;
     this.#startInvariantChecks();
-    const before = this.#scenario.before.map(parseFault);
+    const before = this.#scenario.before.flatMap((text) => this.#faultsOf(text));
     for (const fault of before) await this.#lab.injectFault(fault);
     const off = before.flatMap((fault) => (isOff(fault) ? [fault.node] : []));
     for (const node of Object.keys(this.#scenario.topology.nodes)) {
@@ -324,6 +325,7 @@ class ScenarioRun {
       judged: this.#judged,
       setting: describeScenarioLayout(this.#scenario),
       before: this.#scenario.before,
+      ...(this.#scenario.resolvedFaults && { resolvedFaults: this.#scenario.resolvedFaults }),
       holds: this.#holds,
       endedAt: this.#endedAt,
       tookMs,
@@ -349,11 +351,11 @@ class ScenarioRun {
     if (step.say !== undefined) this.#line({ at, what: 'say', text: step.say });
     if (step.fault !== undefined) {
       this.#line({ at, what: 'fault', text: step.fault });
-      await this.#lab.injectFault(parseFault(step.fault));
+      for (const fault of this.#faultsOf(step.fault)) await this.#lab.injectFault(fault);
     }
     if (step.heal !== undefined) {
       this.#line({ at, what: 'heal', text: step.heal });
-      await this.#lab.clearFault(parseFault(step.heal));
+      for (const fault of this.#faultsOf(step.heal)) await this.#lab.clearFault(fault);
     }
     if (step.do !== undefined) await this.#operate(step.do, step.exit);
     if (step.ask !== undefined) {
@@ -375,6 +377,10 @@ class ScenarioRun {
         label,
       });
     }
+  }
+
+  #faultsOf(written: string): Fault[] {
+    return faultsOf(this.#scenario, written).map(parseFault);
   }
 
   async #operate(command: string, exit: number): Promise<void> {

@@ -30,6 +30,7 @@ function expectExitCode(lines: string[], code: number): void {
       timeout: TIMEOUT_MS,
     });
     expect(status, `${line}\n${stdout}${stderr}`).toBe(code);
+    expect(stdout).not.toContain('\\n');
   }
 }
 

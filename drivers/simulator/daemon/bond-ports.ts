@@ -18,21 +18,26 @@ function passesFilter(bytes: Uint8Array): boolean {
 
 export function performBondAction(host: Host, action: BondAction, deliver: (input: PortFrameInput) => void): void {
   switch (action.kind) {
-    case 'listen-on-ports':
-      for (const port of host.nics.get(action.nic)?.lag?.ports ?? []) {
+    case 'listen-on-ports': {
+      const nic = host.nics.get(action.nic);
+      for (const port of nic?.device.lag?.ports ?? []) {
         const listener = (bytes: Uint8Array): void => {
           if (passesFilter(bytes)) deliver({ kind: 'port-frame-received', nic: action.nic, port: port.name, bytes });
         };
-        port.listener = action.ports.includes(port.name) ? listener : null;
+        if (action.ports.includes(port.name)) port.listeners.set(nic!.vlan?.id, listener);
+        else port.listeners.delete(nic!.vlan?.id);
       }
       return;
+    }
     case 'send-port-frame': {
       const { bytes } = action;
-      const port = host.nics.get(action.nic)?.lag?.ports.find(({ name }) => name === action.port);
+      const nic = host.nics.get(action.nic);
+      const port = nic?.device.lag?.ports.find(({ name }) => name === action.port);
       const frame = {
         destination: readMac(bytes, 0),
         source: readMac(bytes, 6),
         etherType: readEtherType(bytes),
+        ...(nic?.vlan && { vlan: nic.vlan.id }),
         bytes,
       };
       port?.cable?.send(port, frame, 0);

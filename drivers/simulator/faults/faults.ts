@@ -48,7 +48,8 @@ function getOrThrow<T>(map: Map<string, T>, name: string, what: string): T {
 }
 
 function cableAt(network: Network, at: NicRef): Cable {
-  return getOrThrow(network.ports, `${at.node}.${at.nic}`, 'NIC').cable!;
+  const vlan = network.hosts.get(at.node)?.nics.get(at.nic)?.vlan;
+  return (vlan ?? getOrThrow(network.ports, `${at.node}.${at.nic}`, 'NIC')).cable!;
 }
 
 function nicAt(network: Network, at: NicRef): { host: Host; nic: Nic } {
@@ -63,6 +64,8 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       return cut(cableAt(network, fault.at));
     case 'drop':
       return drop(cableAt(network, fault.at), fault.direction);
+    case 'drop-vlan':
+      return dropVlan(network, fault);
     case 'bind-port': {
       const cable = cableAt(network, fault.at);
       const { nics } = getOrThrow(network.hosts, fault.at.node, 'node');
@@ -276,6 +279,17 @@ function drop(cable: Cable, direction: Direction): HealFault {
   };
 }
 
+function dropVlan(network: Network, { at, id, direction }: Extract<Fault, { fault: 'drop-vlan' }>): HealFault {
+  const { droppedVlans } = cableAt(network, at);
+  const drops = endsFacing(direction).map((towards) => ({ id, towards }));
+  for (const dropped of drops) droppedVlans.add(dropped);
+  network.sim.changed();
+  return () => {
+    for (const dropped of drops) droppedVlans.delete(dropped);
+    network.sim.changed();
+  };
+}
+
 function muteRouter({ router }: Network): HealFault {
   if (router === null) throw new Error('the topology has no router');
   const heals = [...router.host.nics.values()].map(({ cable }) => drop(cable!, 'both'));
@@ -388,16 +402,28 @@ function flap(network: Network, cable: Cable, fault: Extract<Fault, { fault: 'fl
   }
 }
 
+function isBondPort({ hosts }: Network, { node, nic }: NicRef): boolean {
+  return [...(hosts.get(node)?.nics.values() ?? [])].some(({ lag }) => lag?.ports.some(({ name }) => name === nic));
+}
+
 function injectNicFault(
   network: Network,
   fault: Extract<Fault, { fault: 'admin-down' | 'delete' | 'rename' | 'manager' }>,
 ): HealFault {
+  const isRemoval = fault.fault === 'admin-down' || fault.fault === 'delete';
+  // To a bond, a port that is down or gone is the same as one without a carrier.
+  if (isRemoval && isBondPort(network, fault.at)) return cut(cableAt(network, fault.at));
   const { host, nic } = nicAt(network, fault.at);
+  const setDown = (): HealFault => {
+    setNicAdminDown(host, nic);
+    return () => setNicAdminUp(host, nic);
+  };
   switch (fault.fault) {
     case 'admin-down':
-      setNicAdminDown(host, nic);
-      return () => setNicAdminUp(host, nic);
+      return setDown();
     case 'delete': {
+      // The simulator cannot rebuild a stack of devices, and the host loses the same traffic if one of them is down.
+      if (nic.lag !== undefined || nic.vlan !== undefined || nic.vlans.size > 0) return setDown();
       const { name, mac, physical, countPauseMs } = nic;
       const port = getOrThrow(network.ports, `${fault.at.node}.${fault.at.nic}`, 'NIC');
       host.unplug(name);

@@ -66,7 +66,7 @@ export function injectEtcdFault(arbiter: Arbiter | null, fault: ArbiterFault): H
   if (!arbiter) throw new Error('the topology has no arbiter');
   if ('member' in fault) throw new Error('the simulator does not model individual members of the arbiter');
   if (isDiskOnlyFault(fault))
-    throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`);
+    throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster has none`);
   switch (fault.fault) {
     case 'arbiter-off':
       arbiter.stop();

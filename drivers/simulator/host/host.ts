@@ -23,6 +23,7 @@ import { Sysctls } from '../kernel/sysctls.js';
 import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from '../wire.js';
 import { SimulatedWatchdog } from './watchdog.js';
 import { readSenderAddress } from '../../../src/core/wire/sender-address.js';
+import { VlanLink } from '../kernel/vlan.js';
 
 /** A rule of the host's own firewall. It returns true to drop the packet. */
 export type PacketFilter = (packet: Packet, hook: 'input' | 'output') => boolean;
@@ -171,6 +172,14 @@ export class Host {
     }
     setNicAdminUp(this, nic);
     return nic;
+  }
+
+  /** Creates a VLAN interface on the NIC or bond, and sets it up. */
+  addVlan(name: string, lower: Nic, id: number): void {
+    const link = new VlanLink(lower, id);
+    const nic = this.plug(name, lower.mac, link, false);
+    nic.vlan = link;
+    lower.vlans.set(id, nic);
   }
 
   /** Creates a macvlan on top of the NIC `below`. It is initially down. */

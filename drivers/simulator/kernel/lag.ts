@@ -18,8 +18,8 @@ export class BondPort implements CableEnd {
   readonly name: string;
   cable: Cable | undefined;
   carrier = false;
-  /** The daemon's packet socket on this port. */
-  listener: ((bytes: Uint8Array) => void) | null = null;
+  /** The daemon's packet sockets on this port, by the ID of the VLAN that each receives. */
+  readonly listeners = new Map<number | undefined, (bytes: Uint8Array) => void>();
 
   constructor(lag: SimulatedBond, name: string) {
     this.lag = lag;
@@ -37,8 +37,8 @@ export class BondPort implements CableEnd {
 
   /** Passes a frame to the bond if this port is active. A backup port discards what it receives. */
   receive(frame: Frame, hops: number): void {
-    if (this.listener && frame.bytes.length > 0)
-      this.lag.nic.host.sim.clock.after(hops * CABLE_DELAY_MS, () => this.listener?.(frame.bytes));
+    if (this.listeners.has(frame.vlan) && frame.bytes.length > 0)
+      this.lag.nic.host.sim.clock.after(hops * CABLE_DELAY_MS, () => this.listeners.get(frame.vlan)?.(frame.bytes));
     if (this.lag.isActive(this)) this.lag.nic.receive(frame, hops);
   }
 }
@@ -73,7 +73,7 @@ export class SimulatedBond {
     this.#active = port;
     this.#announce();
     this.nic.host.sim.changed();
-    this.nic.host.notifyChanged(this.nic.name);
+    this.#notifyChanged();
   }
 
   observed(): LagPort[] {
@@ -96,22 +96,30 @@ export class SimulatedBond {
   }
 
   #choose(): void {
-    const { host } = this.nic;
     const before = this.#active;
     if (!before?.carrier) this.#active = this.ports.find((port) => port.carrier) ?? null;
     const carrier = this.#active !== null;
     if (carrier !== this.nic.carrier) this.nic.carrierChanged(carrier);
     else if (this.#active !== before) this.#announce();
-    host.notifyChanged(this.nic.name);
+    this.#notifyChanged();
+  }
+
+  /** The bond and its VLANs, each of which reports the ports and announces its own addresses. */
+  get #users(): Nic[] {
+    return [this.nic, ...this.nic.vlans.values()];
+  }
+
+  #notifyChanged(): void {
+    for (const { name } of this.#users) this.nic.host.notifyChanged(name);
   }
 
   #announce(): void {
-    const { nic } = this;
-    for (const { family, local, flags } of nic.addresses) {
-      if ((flags & IFA_F.tentative) !== 0) continue;
-      nic.transmitBytes(
-        family === 4 ? gratuitousArpRequest(nic.mac, local) : unsolicitedAdvertisement(nic.mac, local, false),
-      );
-    }
+    for (const nic of this.#users)
+      for (const { family, local, flags } of nic.addresses) {
+        if ((flags & IFA_F.tentative) !== 0) continue;
+        nic.transmitBytes(
+          family === 4 ? gratuitousArpRequest(nic.mac, local) : unsolicitedAdvertisement(nic.mac, local, false),
+        );
+      }
   }
 }

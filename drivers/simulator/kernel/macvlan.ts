@@ -17,6 +17,10 @@ export class Macvlan extends Nic {
     this.alias = alias;
   }
 
+  override get device(): Nic {
+    return this.below.device;
+  }
+
   override get carrier(): boolean {
     return this.admin && this.below.carrier;
   }

@@ -36,11 +36,19 @@ interface UpperNic {
   receiveFromLower(frame: Frame): boolean;
 }
 
+/** The link between a VLAN interface and its lower device, as vlan.ts implements it. */
+interface Vlan {
+  readonly lower: Nic;
+  readonly id: number;
+  readonly cable: Cable | undefined;
+  deliver(frame: Frame): void;
+}
+
 /** A member port of a bond. */
 interface BondPort extends CableEnd {
   readonly name: string;
   cable: Cable | undefined;
-  listener: ((bytes: Uint8Array) => void) | null;
+  readonly listeners: Map<number | undefined, (bytes: Uint8Array) => void>;
 }
 
 /** A plain `bond` is in active-backup mode. */
@@ -73,6 +81,10 @@ export class Nic implements CableEnd {
   readonly macvlans: UpperNic[] = [];
   /** The bond, if this NIC is one. A bond has no cable of its own, only its ports do. */
   lag: Bond | undefined;
+  /** The link to the lower device, if this NIC is a VLAN interface. */
+  vlan: Vlan | undefined;
+  /** The VLAN interfaces on top of this NIC, by their ID. */
+  readonly vlans = new Map<number, Nic>();
   rx = 0;
   tx = 0;
   /** The interval at which the NIC updates its reported counters. With 0, they are always current. */
@@ -128,7 +140,17 @@ export class Nic implements CableEnd {
     this.#admin = admin;
     this.cable?.updateCarrier();
     this.lag?.updateCarrier();
+    this.#updateVlans();
     this.host.onCarrier();
+  }
+
+  /** The NIC or bond that has the cables to the switches. */
+  get device(): Nic {
+    return this.vlan?.lower ?? this;
+  }
+
+  #updateVlans(): void {
+    for (const { cable } of this.vlans.values()) cable?.updateCarrier();
   }
 
   /** Returns whether the NIC has the address and it is not tentative. */
@@ -157,6 +179,7 @@ export class Nic implements CableEnd {
     this.#carrier = carrier;
     this.#carrierChanges++;
     this.linkChangedAt = this.host.sim.clock.now;
+    this.#updateVlans();
     this.host.sim.onTouched?.(this.host.name);
     this.host.onCarrier();
     const { clock } = this.host.sim;
@@ -178,7 +201,7 @@ export class Nic implements CableEnd {
     frame.packet?.trace.counted.push({ counters: this, counter: 'tx' });
     // To a switch, the members of an LACP aggregate are one port.
     const port = this.lag?.kind === 'lacp' ? this.lag.ports[0]! : outlet;
-    this.host.sim.onSent?.(this.host.name, port.name, port.cable!, frame);
+    if (this.vlan === undefined) this.host.sim.onSent?.(this.host.name, port.name, port.cable!, frame);
     outlet.cable.send(outlet, frame, 0);
   }
 
@@ -209,6 +232,7 @@ export class Nic implements CableEnd {
     if (this.host.deafTo.size > 0 && this.host.deafTo.has(frame.origin ?? frame.source)) return;
     this.rx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'rx' });
+    if (frame.vlan !== undefined) return this.vlans.get(frame.vlan)?.vlan?.deliver(frame);
     for (const macvlan of this.macvlans) if (macvlan.receiveFromLower(frame)) return;
     if (frame.destination !== this.mac && !isMulticastMac(frame.destination)) return;
     this.host.receive(this, frame);

@@ -31,7 +31,7 @@ export function observeSimulatedNic(host: Host, nic: Nic): NicObservation {
     groups: [...new Set([...nic.groups.programs, ...nic.groups.daemon])],
     settings: settingsOf(host, nic.name),
     ...lagOf(nic),
-    children: nic.macvlans.map(({ name }) => name).sort(),
+    children: [...nic.macvlans, ...nic.vlans.values()].map(({ name }) => name).sort(),
   };
 }
 
@@ -45,15 +45,17 @@ export function observeOtherDefaultRoutes(host: Host, watched: readonly string[]
   return { otherDefaultRoutes };
 }
 
-function lagOf({ name, lag }: Nic): Pick<NicObservation, 'ports' | 'bond'> {
+function lagOf(nic: Nic): Pick<NicObservation, 'ports' | 'bond'> {
+  const { name, lag } = nic.vlan?.lower ?? nic;
   if (lag === undefined) return {};
   if (lag.kind === 'team') return { ports: lag.observed() };
   const mode = lag.kind === 'lacp' ? 'lacp' : 'active-backup';
-  return { ports: lag.observed(), bond: { name, mode, hasArpMonitor: false } };
+  return { ports: lag.observed(), bond: { name, mode, hasArpMonitor: false, ...(nic.vlan && { vlan: nic.vlan.id }) } };
 }
 
 function kindOf(nic: Nic): { kind?: string; below?: string } {
   if (nic instanceof Macvlan) return { kind: 'macvlan', below: nic.below.name };
+  if (nic.vlan !== undefined) return { kind: 'vlan' };
   if (nic.lag !== undefined) return { kind: 'bond' };
   return nic.physical ? {} : { kind: 'veth' };
 }

@@ -1,6 +1,6 @@
 /**
  * Simulates a learning bridge (IEEE 802.1Q, 8.7 and 8.8). It maps each MAC to the port of its last frame, until a frame
- * arrives on another port, the port loses its carrier, or the entry ages out.
+ * arrives on another port, the port loses its carrier, or the entry ages out. Each VLAN has its own entries.
  */
 import type { Ms } from '../../../src/core/input.js';
 import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
@@ -69,8 +69,8 @@ export class Bridge {
   replay(): void {
     for (const [n, frame] of [...(this.#recording ?? [])].entries()) {
       this.#sim.clock.after(n * REPLAY_EVERY_MS, () => {
-        const origin = this.lookupPort(frame.source);
-        for (const port of this.ports) if (port !== origin) port.cable?.send(port, frame, 0);
+        const origin = this.lookupPort(frame.source, frame.vlan);
+        for (const port of this.ports) if (port !== origin) port.send(frame, 0);
       });
     }
   }
@@ -83,8 +83,8 @@ export class Bridge {
   }
 
   /** Returns the port on which the bridge has learned the MAC address. */
-  lookupPort(mac: string): Port | undefined {
-    const entry = this.#table.get(mac);
+  lookupPort(mac: string, vlan?: number): Port | undefined {
+    const entry = this.#table.get(tableKey(mac, vlan));
     return entry !== undefined && this.#sim.clock.now - entry.seenAt < AGEING_MS ? entry.port : undefined;
   }
 
@@ -92,17 +92,17 @@ export class Bridge {
     if (!this.#powered || this.#mute) return;
     if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX)
       this.#recording.push(frame);
-    this.#learn(frame.source, port);
+    this.#learn(tableKey(frame.source, frame.vlan), port);
     if (frame.destination.startsWith(LINK_LOCAL_GROUP)) return;
     const reply = this.suppression?.answer(port, frame);
-    if (reply) return port.cable?.send(port, reply, hops);
-    const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
+    if (reply) return port.send({ ...reply, vlan: frame.vlan }, hops);
+    const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination, frame.vlan);
     if (known === port) return;
     if (known?.aggregate) return this.#sendToAggregate(known.aggregate, frame, hops);
-    if (known) return known.cable?.send(known, frame, hops);
+    if (known) return known.send(frame, hops);
     for (const other of this.ports) {
       if (other === port) continue;
-      if (other.aggregate === null) other.cable?.send(other, frame, hops);
+      if (other.aggregate === null) other.send(frame, hops);
       else if (other === other.aggregate[0]) this.#sendToAggregate(other.aggregate, frame, hops);
     }
   }
@@ -110,7 +110,7 @@ export class Bridge {
   #sendToAggregate(aggregate: readonly Port[], frame: Frame, hops: number): void {
     const linked = aggregate.filter(({ cable }) => cable?.carrier);
     const member = chooseMember(linked, frame);
-    member?.cable?.send(member, frame, hops);
+    member?.send(frame, hops);
   }
 
   /** Removes the port's entries from the MAC table, as Linux does when a port loses its carrier. */
@@ -119,15 +119,19 @@ export class Bridge {
     this.#sim.changed();
   }
 
-  #learn(mac: string, port: Port): void {
-    const entry = this.#table.get(mac);
+  #learn(key: string, port: Port): void {
+    const entry = this.#table.get(key);
     if (entry?.port === port) {
       entry.seenAt = this.#sim.clock.now;
       return;
     }
-    this.#table.set(mac, { port, seenAt: this.#sim.clock.now });
+    this.#table.set(key, { port, seenAt: this.#sim.clock.now });
     this.#sim.changed();
   }
+}
+
+function tableKey(mac: string, vlan: number | undefined): string {
+  return vlan === undefined ? mac : `${mac} ${vlan}`;
 }
 
 /**
@@ -143,6 +147,10 @@ export class Port implements CableEnd {
   cable: Cable | undefined;
   /** The members of this port's LACP aggregate. The first stands for them all in the MAC table. */
   aggregate: readonly Port[] | null = null;
+  /** The VLAN of the untagged frames. It is undefined for the switch's default VLAN. */
+  untaggedVlan: number | undefined;
+  /** The VLANs whose frames leave the port with their tag. */
+  taggedVlans: readonly number[] | 'all' = [];
 
   constructor(bridge: Bridge) {
     this.bridge = bridge;
@@ -159,14 +167,31 @@ export class Port implements CableEnd {
   }
 
   receive(frame: Frame, hops: number): void {
-    this.bridge.forward(this.aggregate?.[0] ?? this, frame, hops);
+    const needsNoTag = frame.vlan !== undefined || this.untaggedVlan === undefined;
+    this.bridge.forward(this.aggregate?.[0] ?? this, needsNoTag ? frame : { ...frame, vlan: this.untaggedVlan }, hops);
+  }
+
+  /** Sends the frame, unless the port is no member of its VLAN. */
+  send(frame: Frame, hops: number): void {
+    const { vlan } = frame;
+    if (vlan === this.untaggedVlan)
+      this.cable?.send(this, vlan === undefined ? frame : { ...frame, vlan: undefined }, hops);
+    else if (vlan !== undefined && (this.taggedVlans === 'all' || this.taggedVlans.includes(vlan)))
+      this.cable?.send(this, frame, hops);
   }
 }
 
-/** Connects two bridges with a trunk cable. */
-export function connectBridgesWithTrunk(sim: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
+/** Connects two bridges with a trunk cable. It carries every VLAN, or only `onlyVlan` of the left bridge, without a tag. */
+export function connectBridgesWithTrunk(
+  sim: SimulationEnvironment,
+  left: Bridge,
+  right: Bridge,
+  onlyVlan?: number,
+): Cable {
   const leftPort = left.port();
   const other = right.port();
+  if (onlyVlan === undefined) leftPort.taggedVlans = other.taggedVlans = 'all';
+  leftPort.untaggedVlan = onlyVlan;
   const cable = new Cable(sim, `${left.name}-${right.name}`, leftPort, other);
   leftPort.cable = cable;
   other.cable = cable;

@@ -44,6 +44,8 @@ export class Cable {
   readonly ends: readonly [CableEnd, CableEnd];
   /** Injected fault: whether frames toward end 0 and toward end 1 are dropped. */
   readonly drops: [boolean, boolean] = [false, false];
+  /** Injected faults: the VLANs whose frames are dropped toward one end. */
+  readonly droppedVlans = new Set<{ id: number; towards: EndIndex }>();
   /** Injected fault: only frames with this source MAC pass toward end 1. If it is null, all frames pass. */
   bound: string | null = null;
   /** Injected fault: whether frames toward end 1 are dropped if they have another host's source IP address. */
@@ -179,6 +181,8 @@ export class Cable {
   send(from: CableEnd, frame: Frame, hops: number): void {
     const towards = from === this.ends[0] ? 1 : 0;
     if (!this.#carrier || this.drops[towards] || hops >= HOPS_MAX) return;
+    if (frame.vlan !== undefined && [...this.droppedVlans].some((it) => it.id === frame.vlan && it.towards === towards))
+      return;
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
     if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
     if (towards === 1 && this.filtersAddresses && frame.etherType !== ETHERTYPE_POLL) return;

@@ -54,13 +54,22 @@ export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (n
   for (const name of topology.switches) network.bridges.set(name, new Bridge(network.sim, name));
   for (const name of topology.trunks) {
     const [left, right] = splitTrunkNameIntoSwitches(name, topology.switches);
-    network.trunks.set(name, connectBridgesWithTrunk(network.sim, switchOf(network, left), switchOf(network, right)));
+    network.trunks.set(
+      name,
+      connectBridgesWithTrunk(
+        network.sim,
+        switchOf(network, left),
+        switchOf(network, right),
+        topology.untagged?.[name],
+      ),
+    );
   }
   for (const [n, name] of Object.keys(topology.nodes).entries())
     createNode(network, scenario, clusterOf(name), name, n);
   for (const name of topology.cables ?? []) switchOf(network, name).isDirectCable = true;
   for (const [name, plan] of Object.entries(topology.fences)) network.fences.set(name, new FenceDevice(network, plan));
   for (const [n, name] of Object.keys(topology.clients).entries()) createClient(network, scenario, name, n);
+  for (const [name, port] of network.ports) port.untaggedVlan = topology.untagged?.[name];
   if (topology.arbiter !== undefined)
     network.arbiter = new Arbiter(network.hosts.get(topology.arbiter) ?? clientOf(network, topology.arbiter).host);
   if (Object.keys(topology.nodes).some((name) => hasDiskArbiter(clusterOf(name))))
@@ -112,6 +121,12 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   }
   for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries()) {
     if (!ports.includes(nic)) plug(network, host, nic, to, `02:ba:70:00:${hex(n + 1)}:${hex(i)}`, cards === 'physical');
+  }
+  for (const [vlan, { on, id }] of Object.entries(scenario.topology.vlans?.[name] ?? {})) {
+    const lower = host.nics.get(on)!;
+    host.addVlan(vlan, lower, id);
+    for (const nic of own[on]?.ports ?? [on])
+      network.ports.get(`${name}.${nic}`)!.taggedVlans = [...lower.vlans.keys()];
   }
   for (const [nic, pauseMs] of Object.entries(countPauses?.[name] ?? {})) host.nics.get(nic)!.countPauseMs = pauseMs;
   network.boots.set(name, () => applyBootConfig(host, scenario, cluster));

@@ -14,14 +14,16 @@ export class MacLocationTracker {
   readonly #cables = new Map<string, object>();
 
   constructor(sim: SimulationEnvironment) {
-    sim.onSent = (node, nic, cable, { source: mac }) => {
+    sim.onSent = (node, nic, cable, { source: mac, vlan }) => {
+      // A switch learns a MAC separately in each VLAN.
+      const key = vlan === undefined ? mac : `${mac} ${vlan}`;
       const { now } = sim.clock;
-      let stays = this.#stays.get(mac);
-      if (stays === undefined) this.#stays.set(mac, (stays = []));
+      let stays = this.#stays.get(key);
+      if (stays === undefined) this.#stays.set(key, (stays = []));
       const last = stays.at(-1);
-      if (last && this.#cables.get(mac) === cable) last.toMs = now;
+      if (last && this.#cables.get(key) === cable) last.toMs = now;
       else {
-        this.#cables.set(mac, cable);
+        this.#cables.set(key, cable);
         const fresh = { mac, node, nic, fromMs: now, toMs: now };
         stays.push(fresh);
         if (last) this.onMoved(last, fresh);

@@ -15,7 +15,7 @@ type Topology = Scenario['topology'];
 /** Adds the router to a network that has its switches, nodes and clients. Each of its ports is named after its switch. */
 export function connectRouter(
   network: Network,
-  { router: plan, clients }: Topology,
+  { router: plan, clients, untagged }: Topology,
   clusterOf: (node: string) => Cluster,
 ): void {
   if (plan === undefined) return;
@@ -23,7 +23,9 @@ export function connectRouter(
   for (const [i, [to, addresses]] of Object.entries(plan.ports).entries()) {
     const bridge = network.bridges.get(to);
     if (!bridge) throw new Error(`the topology has no switch "${to}"`);
-    const nic = host.plug(to, `02:ba:70:04:00:${i.toString(16).padStart(2, '0')}`, bridge.port(), false);
+    const port = bridge.port();
+    port.untaggedVlan = untagged?.[`router.${to}`];
+    const nic = host.plug(to, `02:ba:70:04:00:${i.toString(16).padStart(2, '0')}`, port, false);
     for (const address of addresses) addAddressManually(host, nic, address);
   }
   for (const line of plan.routes) {

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import type { TimedFault } from '../../simulation/what-if/user-faults.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
-import { duration, parseFault } from '../../../drivers/scenario/scenario.js';
+import { duration, parseFault, splitFaultLine } from '../../../drivers/scenario/scenario.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { checkWritable, writeHtmlReports } from '../report-files.js';
 import { colorizerFor } from '../../render/text/colors.js';
@@ -74,7 +74,7 @@ export default class WhatIf extends FaultAnalysisCommand {
         EXIT.usage,
       );
     const first = Math.min(...times);
-    return faultTexts.map((fault, i) => ({ at: times[i]! - first, fault }));
+    return faultTexts.flatMap((line, i) => splitFaultLine(line).map((fault) => ({ at: times[i]! - first, fault })));
   }
 
   private parseTime(text: string): number {
@@ -90,7 +90,7 @@ export default class WhatIf extends FaultAnalysisCommand {
  */
 function isFault(text: string): boolean {
   try {
-    parseFault(text);
+    splitFaultLine(text).forEach((fault) => parseFault(fault));
     return true;
   } catch {
     return false;

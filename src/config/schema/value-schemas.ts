@@ -57,8 +57,10 @@ export const floatingAddress = parsedString('an address such as 10.77.0.100 or "
  * Returns a schema for a string that matches the pattern. `constructor` and similar names are rejected, because names
  * become object keys.
  */
-function matchingPattern(expected: string, pattern: RegExp) {
-  return z.string(expected).refine((text) => pattern.test(text) && !(text in {}), expected);
+function matchingPattern(expected: string, pattern: RegExp, expectedFor?: (text: string) => string | undefined) {
+  return z.string(expected).refine((text) => pattern.test(text) && !(text in {}), {
+    error: ({ input }) => expectedFor?.(String(input)) ?? expected,
+  });
 }
 
 /**
@@ -68,6 +70,10 @@ function matchingPattern(expected: string, pattern: RegExp) {
 export const name = matchingPattern(
   'a name of at most 63 letters, digits and dashes that starts and ends with a letter or digit',
   /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/,
+  (text) => {
+    const short = /^([A-Za-z][A-Za-z0-9-]{0,62})\.[A-Za-z]/.exec(text)?.[1];
+    return short && `a name without dots, such as "${short}" (a node has its host name without the domain)`;
+  },
 );
 /**
  * The schema for interface names. It follows the kernel's dev_valid_name, and also excludes the comma and the at sign

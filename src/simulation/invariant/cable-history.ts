@@ -62,9 +62,10 @@ export class CableHistory {
     return this.#portsOf(at).flatMap((port) => this.#network.ports.get(`${at.node}.${port}`)?.bridge.name ?? []);
   }
 
-  /** Returns the NIC's name and, for a bond, the names of its ports. */
+  /** Returns the names of the NIC, of the device under a VLAN, and of a bond's ports. */
   #portsOf({ node, nic }: NodeNic): string[] {
-    const ports = this.#network.hosts.get(node)?.nics.get(nic)?.lag?.ports ?? [];
-    return [nic, ...ports.map(({ name }) => name)];
+    const found = this.#network.hosts.get(node)?.nics.get(nic);
+    const lower = found?.vlan ? [found.device] : [];
+    return [nic, ...[...lower, ...(found?.device.lag?.ports ?? [])].map(({ name }) => name)];
   }
 }

@@ -138,7 +138,12 @@ export class ClientExperience {
     for (const held of host.nics.values()) {
       if (!held.has(address) && held.name !== session?.nic) continue;
       const nic = held instanceof Macvlan ? held.below : held;
-      const names = [nic.name, nic.formerName, ...(nic.lag?.ports.map(({ name }) => name) ?? [])];
+      const names = [
+        nic.name,
+        nic.formerName,
+        nic.device.name,
+        ...(nic.device.lag?.ports.map(({ name }) => name) ?? []),
+      ];
       if (!nic.carrier || this.#faults.some((fault) => mayAffectClients(fault, host.name, names))) return false;
     }
     return true;

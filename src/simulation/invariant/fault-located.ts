@@ -41,7 +41,8 @@ export class FaultLocatedInvariant implements Invariant {
     this.#lab = lab;
     this.#history = new CableHistory(lab.network, []);
     const { topology, differs } = lab.scenario;
-    this.#isExcused = Object.keys({ ...topology.lags, ...differs }).length > 0 || topology.router !== undefined;
+    this.#isExcused =
+      Object.keys({ ...topology.lags, ...topology.vlans, ...differs }).length > 0 || topology.router !== undefined;
   }
 
   stepping(_node: string, { kind }: Input): void {

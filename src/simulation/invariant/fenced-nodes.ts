@@ -7,6 +7,7 @@ import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../core/io/provider-command.js';
 import type { ClusterViewForInvariants } from './invariant.js';
+import { DRAIN_HOOK_PREFIX } from '../../core/io/relay.js';
 
 /** Matches the heuristics agents, whose success only means that other hosts respond and which fence no node. */
 const HEURISTICS_AGENT = /\/fence_heuristics_\w+$/;
@@ -15,7 +16,7 @@ type RunAgent = Extract<Action, { kind: 'run-agent' }>;
 
 /** Returns the node that the agent is to fence or unfence, or null if it does neither. */
 export function fenceTarget({ id, environment }: RunAgent): string | null {
-  if (id.startsWith(PROVIDER_RUN_PREFIX)) return null;
+  if (id.startsWith(PROVIDER_RUN_PREFIX) || id.startsWith(DRAIN_HOOK_PREFIX)) return null;
   const action = environment['BATON_ACTION'];
   return action === 'monitor' || action === 'status' ? null : (environment['BATON_NODE'] ?? null);
 }

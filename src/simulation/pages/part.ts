@@ -61,15 +61,21 @@ export interface FaultPeriod {
   to: Ms;
 }
 
-/** Returns the period of each fault. Steps are numbered from 1, including heals and commands. */
-export function buildFaultPeriods(before: readonly string[], acts: readonly ChartedScenarioStep[]): FaultPeriod[] {
-  const all: FaultPeriod[] = before.map((what) => createFaultPeriod(null, what, -Infinity));
-  acts.forEach(({ at, kind, what }, i) => {
-    if (kind === 'fault') all.push(createFaultPeriod(i + 1, what, at));
+/** Returns the period of each fault. Steps are numbered from 1, including heals and commands. `resolve` lists the faults of a step. */
+export function buildFaultPeriods(
+  before: readonly string[],
+  acts: readonly ChartedScenarioStep[],
+  resolve = (written: string): string[] => [written],
+): FaultPeriod[] {
+  const all: FaultPeriod[] = before.flatMap(resolve).map((what) => createFaultPeriod(null, what, -Infinity));
+  acts.forEach(({ at, kind, what: written }, i) => {
+    if (kind === 'fault') all.push(...resolve(written).map((what) => createFaultPeriod(i + 1, what, at)));
     if (kind !== 'heal') return;
-    const healed = JSON.stringify(parseFault(what));
-    const open = all.findLast((one) => one.to > at && JSON.stringify(one.fault) === healed);
-    if (open) open.to = at;
+    for (const what of resolve(written)) {
+      const healed = JSON.stringify(parseFault(what));
+      const open = all.findLast((one) => one.to > at && JSON.stringify(one.fault) === healed);
+      if (open) open.to = at;
+    }
   });
   return all;
 }

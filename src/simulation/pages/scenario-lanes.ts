@@ -8,6 +8,7 @@ import type { LaneGroup } from '../../render/charts/lane.js';
 import { buildNodeLaneGroup } from '../../render/charts/node-lanes.js';
 import { colorNameForNode, type PaletteColorName } from '../../render/html/palette.js';
 import { buildFaultPeriods, type FaultPeriod } from './part.js';
+import { faultsOf } from '../../../drivers/scenario/scenario-faults.js';
 
 /** The data that is charted, from either a scenario run or a replay. */
 export type ChartInput = Pick<ScenarioReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'> &
@@ -28,8 +29,10 @@ export interface ScenarioLanes extends ChartLanes {
 /** How much of the daemons' startup before time 0 is shown, as a fraction of the scenario's length. */
 const PRELUDE_SHARE = 0.04;
 
-export function buildScenarioLanes(input: ChartInput & Pick<ScenarioReport, 'acts' | 'before'>): ScenarioLanes {
-  const all = buildFaultPeriods(input.before, input.acts);
+export function buildScenarioLanes(
+  input: ChartInput & Pick<ScenarioReport, 'acts' | 'before' | 'resolvedFaults'>,
+): ScenarioLanes {
+  const all = buildFaultPeriods(input.before, input.acts, (written) => faultsOf(input, written));
   return { ...buildLanes(input, findDaemonDowntimePeriods(all, journalOf(input), input.endedAt)), strokes: all };
 }
 

@@ -1,89 +1,93 @@
 /**
- * Models the bonds that a daemon knows. The simulator has no VLAN devices, so each interface on a bond becomes a bond of its own,
- * and a fault of a port is injected into all of them.
+ * Models the bonds that a daemon knows, with the VLANs on them. The model has one bridge for each network of a switch, so the ports
+ * of a bond with VLANs end on a further bridge of their switch, which passes each VLAN to the bridge of its network.
  */
-import { parseFault, type Fault, type NicRef, type Scenario } from '../../../drivers/scenario/scenario.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { NodeStatus } from '../../core/status.js';
 import { portsOfNode, type KnownPort } from '../../render/bond-ports.js';
 import type { InferredWiring } from './wiring.js';
 
 type Topology = Scenario['topology'];
-
-export interface ModeledPort extends KnownPort {
-  /** The name of the port in the simulator. */
-  card: string;
-}
-
-/** The faults that act on a cable or a switch port. A bond has none of its own. */
-const CABLE_FAULTS: readonly Fault['fault'][] = [
-  ...(['cut', 'drop', 'flap', 'loss', 'delay', 'clog', 'saturate', 'small-frames'] as const),
-  ...(['corrupt', 'duplicate', 'reorder', 'bind-port', 'source-guard', 'filter-addresses'] as const),
-];
-
-export function appliesToPort({ fault }: Fault): boolean {
-  return CABLE_FAULTS.includes(fault) || fault === 'admin-down' || fault === 'delete';
-}
+export type Cabling = Pick<Topology, 'switches' | 'trunks' | 'nodes' | 'lags' | 'vlans' | 'untagged'>;
 
 /** The active ports come first, because a simulated bond begins with its first port. */
-export function modelBondPorts(status: NodeStatus): ModeledPort[] {
+export function modelBondPorts(status: NodeStatus): KnownPort[] {
   return [status, ...status.peers].flatMap(({ node }) =>
     portsOfNode(status, node)
       .filter(({ mode }) => mode !== 'other')
-      .sort((a, b) => Number(b.state === 'active') - Number(a.state === 'active'))
-      .map((port, i, all) => {
-        const copies = all.slice(0, i).filter(({ nic }) => nic === port.nic).length;
-        return { ...port, card: copies === 0 ? port.nic : `${port.nic}v${copies}` };
-      }),
+      .sort((a, b) => Number(b.state === 'active') - Number(a.state === 'active')),
   );
+}
+
+/** The real IDs do not matter, and may differ between nodes, so each segment gets its number. */
+function vlanIdOf({ segments }: InferredWiring, { node, owner }: KnownPort): number {
+  return segments.findIndex(({ bridges }) => bridges.some(({ nics }) => nics.includes(`${node}.${owner}`))) + 1;
 }
 
 /** Replaces each bond among the nodes' NICs with its ports. The simulator needs an LACP aggregate to be on one switch. */
 export function withBonds(
-  nics: Topology['nodes'],
-  ports: readonly ModeledPort[],
-  { segments }: InferredWiring,
+  plain: Cabling,
+  known: readonly KnownPort[],
+  wiring: InferredWiring,
   assumed: string[],
-): Pick<Topology, 'nodes' | 'lags'> {
-  const nodes = structuredClone(nics);
-  const lags: Topology['lags'] = {};
+): Cabling {
+  const cabling = structuredClone(plain);
+  const ports = known.filter(({ node, owner }) => plain.nodes[node]?.[owner] !== undefined);
   const unplaced = new Set<string>();
-  for (const { node, owner, nic, card, mode, attachment } of ports) {
-    const home = nics[node]?.[owner];
-    if (home === undefined) continue;
-    const { bridges } = segments.find((it) => it.bridges.some(({ bridge }) => bridge === home))!;
-    const known = mode === 'lacp' ? undefined : bridges.find((it) => it.switch === attachment?.switch);
-    if (known === undefined) unplaced.add(`${node}.${nic}`);
-    delete nodes[node]![owner];
-    nodes[node]![card] = known?.bridge ?? home;
-    const own = (lags[node] ??= {});
-    (own[owner] ??= { ports: [], kind: mode === 'lacp' ? 'lacp' : 'bond' }).ports.push(card);
+  const switches = new Map<string, string>();
+  for (const port of ports) {
+    const { node, owner, bond, nic, mode, attachment } = port;
+    const { bridges } = wiring.segments[vlanIdOf(wiring, port) - 1]!;
+    const home = bridges.find(({ bridge }) => bridge === plain.nodes[node]![owner])!;
+    const attached = mode === 'lacp' ? undefined : bridges.find((it) => it.switch === attachment?.switch);
+    const name = `${node}.${nic}`;
+    if (!switches.has(name)) {
+      switches.set(name, (attached ?? home).switch);
+      if (attached === undefined) unplaced.add(name);
+      ((cabling.lags[node] ??= {})[bond] ??= { ports: [], kind: mode === 'lacp' ? 'lacp' : 'bond' }).ports.push(nic);
+    }
+    const { bridge } = bridges.find((it) => it.switch === switches.get(name)) ?? home;
+    const hasVlans = ports.some((it) => it.node === node && it.bond === bond && it.owner !== bond);
+    delete cabling.nodes[node]![owner];
+    if (hasVlans) connectVlan(cabling, port, vlanIdOf(wiring, port), `${switches.get(name)!}/tagged`, bridge);
+    else cabling.nodes[node]![nic] = bridge;
   }
   if (ports.length > 0) assumed.push('each bond is assumed to check only the carriers of its ports, every 100 ms');
   if (unplaced.size > 0)
     assumed.push(`these ports are assumed to be connected to the switch of their bond: ${[...unplaced].join(', ')}`);
-  return { nodes, lags };
+  return cabling;
 }
 
-/** Translates a fault of a bond or a port to the simulated devices. Any other fault is returned as it is. */
-export function toPortFaults(ports: readonly ModeledPort[], text: string): string[] {
-  const fault = parseFault(text);
-  const at: NicRef | undefined = 'at' in fault ? fault.at : undefined;
-  const hit = ports.filter(({ node, nic, owner }) => node === at?.node && [nic, owner].includes(at.nic));
-  if (at === undefined || hit.length === 0) return [text];
-  const name = `${at.node}.${at.nic}`;
-  const cards = hit.map(({ node, card }) => `${node}.${card}`);
-  if (CABLE_FAULTS.includes(fault.fault))
-    return cards.map((card) => text.replace(/\S+/g, (word) => (word === name ? card : word)));
-  // The simulator cannot remove a bond or disable a port, so these faults are replaced by ones with the same effect.
-  if (hit[0]!.nic === at.nic) return cards.map((card) => `cut ${card}`);
-  return [fault.fault === 'delete' ? `admin-down ${name}` : text];
+/** Plugs the port into the bridge `tagged`, and leads the VLAN of its interface from there to `bridge`. */
+function connectVlan(
+  cabling: Cabling,
+  { node, owner, bond, nic }: KnownPort,
+  id: number,
+  tagged: string,
+  bridge: string,
+): void {
+  const untagged = (cabling.untagged ??= {});
+  cabling.nodes[node]![nic] = tagged;
+  if (!cabling.switches.includes(tagged)) cabling.switches.push(tagged);
+  if (owner === bond) untagged[`${node}.${nic}`] = id;
+  else ((cabling.vlans ??= {})[node] ??= {})[owner] = { on: bond, id };
+  // A second link in the same VLAN would make a loop.
+  if (cabling.trunks.some((trunk) => trunk.startsWith(`${tagged}-`) && untagged[trunk] === id)) return;
+  cabling.trunks.push(`${tagged}-${bridge}`);
+  untagged[`${tagged}-${bridge}`] = id;
 }
 
-/** Returns the faults that put the simulated ports into the state of the real ones. */
-export function presentPortFaults(ports: readonly ModeledPort[]): string[] {
-  return ports.flatMap(({ node, card, state, health, reason, isOutsideAggregate }) => {
-    if (state === 'down' || isOutsideAggregate) return `cut ${node}.${card}`;
+/** Returns the faults that put the simulated ports into the state of the real ones. A port may fail in only some of its VLANs. */
+export function presentPortFaults(ports: readonly KnownPort[], wiring: InferredWiring): string[] {
+  return ports.flatMap((port) => {
+    const { node, nic, state, health, reason, isOutsideAggregate } = port;
+    if (state === 'down' || isOutsideAggregate) return `cut ${node}.${nic}`;
+    if (health !== 'failed') return [];
     const direction = reason === 'deaf' ? 'in' : reason === 'mute' ? 'out' : 'both';
-    return health === 'failed' ? `drop ${direction} ${node}.${card}` : [];
+    const isWhole =
+      port.owner === port.bond || ports.every((it) => it.node !== node || it.nic !== nic || it.health === 'failed');
+    return isWhole
+      ? `drop ${direction} ${node}.${nic}`
+      : `drop-vlan ${direction} ${node}.${nic} ${vlanIdOf(wiring, port)}`;
   });
 }

@@ -9,7 +9,7 @@ import { reproduceClusterState } from './reproduce-state.js';
 import { buildSimulationModel } from './model.js';
 import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
 import type { WhatIfClusterInput } from './situation.js';
-import { inferWiring } from './wiring.js';
+import { inferWiringOfCards } from './shared-cards.js';
 
 export interface AddressImpact {
   address: string;
@@ -67,7 +67,7 @@ export async function simulateConfigChange(
 
 function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, moves: readonly string[][]): Scenario {
   const both = union(now.cluster, next.cluster);
-  const wiring = inferWiring(both);
+  const wiring = inferWiringOfCards(both, [], now.bondPorts);
   const hasArbiterHost = ({ cluster }: WhatIfClusterInput): boolean => arbiterHosts(cluster).length > 0;
   const { quorum } = (hasArbiterHost(now) ? now : next).cluster;
   // One simulated etcd serves as the arbiter for both configurations.

@@ -21,7 +21,7 @@ import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/candidates/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { ownAddresses } from '../../config/draft.js';
-import { withBonds } from './bonds.js';
+import { withBonds, type Cabling } from './bonds.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;
@@ -30,8 +30,6 @@ export interface SimulationModel {
   topology: Topology;
   /** The configuration file as it is passed to the lab. */
   cluster: Record<string, unknown>;
-  /** Maps each ping target's address to the simulated client that answers for it. */
-  targets: Record<string, string>;
   assumed: string[];
 }
 
@@ -79,11 +77,15 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
   const routing = withRouter(cluster, wiring, clients, assumed);
   const { fenceAgents, fences } = withFences(situation, assumed);
   const nics = Object.fromEntries(nodeStartOrder(situation).map((node) => [node, nicsOf(situation, node)]));
+  const cabling: Cabling = {
+    switches: wiring.segments.flatMap(({ bridges, hub }) => [...new Set([...bridges.map((one) => one.bridge), hub])]),
+    trunks: Object.values(wiring.trunks).flat(),
+    nodes: nics,
+    lags: {},
+  };
   return {
     topology: {
-      switches: wiring.segments.flatMap(({ bridges, hub }) => [...new Set([...bridges.map((one) => one.bridge), hub])]),
-      trunks: Object.values(wiring.trunks).flat(),
-      ...withBonds(nics, situation.bondPorts ?? [], wiring, assumed),
+      ...withBonds(cabling, situation.bondPorts ?? [], wiring, assumed),
       clients,
       fences,
       ...(arbiter === undefined ? {} : { arbiter }),
@@ -103,7 +105,6 @@ export function buildSimulationModel(situation: WhatIfClusterInput): SimulationM
       ...(quorum !== undefined && { quorum }),
       ...(fenceAgents && { fenceAgents }),
     },
-    targets,
     assumed,
   };
 }

@@ -172,7 +172,7 @@ class Trial {
   }
 
   async powerOff(off: string): Promise<void> {
-    const faults = toLabFaults(this.situation, {}, `power-off ${off}`).map(parseFault);
+    const faults = toLabFaults(this.situation, this.lab.scenario.topology, `power-off ${off}`).map(parseFault);
     // Several nodes can host the arbiter, which fails only once.
     for (const fault of faults) {
       this.lab.forget(fault);

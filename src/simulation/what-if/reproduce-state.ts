@@ -13,7 +13,7 @@ import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
 import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
-import { presentPortFaults, toPortFaults } from './bonds.js';
+import { presentPortFaults } from './bonds.js';
 
 const POLL_INTERVAL_MS: Ms = 100;
 /** The time allowed for the cluster to settle. At startup, nodes wait ten seconds for each other. */
@@ -105,13 +105,13 @@ function isDown({ nics }: DeviationsFromHealthyCluster, node: string, nic: strin
  * Returns the faults to inject in order, with simultaneous faults in one group. The arbiter fails last, because a node
  * that still serves must have had its vote.
  */
-export function faultsToReproduce({ deviations, bondPorts = [] }: WhatIfClusterInput): string[][] {
+export function faultsToReproduce({ deviations, wiring, bondPorts = [] }: WhatIfClusterInput): string[][] {
   const silent = [...deviations.lost, ...deviations.left];
   const nics = Object.entries(deviations.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
-  const nicFaults = nics.flatMap(([nic, reason]) => toPortFaults(bondPorts, faultForNicReason(nic, reason)));
+  const nicFaults = nics.map(([nic, reason]) => faultForNicReason(nic, reason));
   return [
     deviations.failingChecks.map(failingCheckFault),
-    [...new Set([...presentPortFaults(bondPorts), ...nicFaults])],
+    [...new Set([...presentPortFaults(bondPorts, wiring), ...nicFaults])],
     ...deviations.left.map((node) => [`stop ${node}`]),
     ...deviations.lost.map((node) => [`power-off ${node}`]),
     deviations.arbiterDead ? ['arbiter-off'] : [],

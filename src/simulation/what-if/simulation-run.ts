@@ -76,13 +76,13 @@ export function buildWhatIfScenario(
   timedFaults: readonly TimedFault[],
   { seed = 1 }: Pick<SimulationOptions, 'seed'> = {},
 ): { scenario: Scenario; fromMs: Ms; before: string[] } {
-  const { topology, cluster, targets } = buildSimulationModel(situation);
+  const { topology, cluster } = buildSimulationModel(situation);
   // The golden ratio spreads the fault times evenly for any number of seeds.
   const phase = (seed * 0.618_033_988_75) % 1;
   const fromMs = LEAD_MS + Math.round(phase * detectionCycleMs(situation.cluster, timedFaults));
   const before = faultsToReproduce(situation).flat();
   const steps = timedFaults.flatMap(({ at, fault }) =>
-    toLabFaults(situation, targets, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
+    toLabFaults(situation, topology, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
   );
   const last = Math.max(0, ...timedFaults.map(({ at, fault }) => at + transientFaultDurationMs(parseFault(fault))));
   const always = scenarioSchema.shape.always.parse({ tcp: false });

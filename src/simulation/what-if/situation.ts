@@ -10,8 +10,10 @@ import { describeCheck } from '../../render/wording/checks.js';
 import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shared-switch.js';
 import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
-import { inferWiring, type InferredWiring } from './wiring.js';
-import { modelBondPorts, type ModeledPort } from './bonds.js';
+import type { InferredWiring } from './wiring.js';
+import { modelBondPorts } from './bonds.js';
+import type { KnownPort } from '../../render/bond-ports.js';
+import { inferWiringOfCards } from './shared-cards.js';
 
 export interface FailingCheck {
   node: string;
@@ -82,7 +84,7 @@ export interface WhatIfClusterInput {
   /** The redundant interfaces that are on one switch, according to LLDP. Only a daemon's status has them. */
   sharedSwitches?: SharedSwitch[];
   /** The ports of the nodes' bonds. Only a daemon's status has them. */
-  bondPorts?: ModeledPort[];
+  bondPorts?: KnownPort[];
   deviations: DeviationsFromHealthyCluster;
 }
 
@@ -116,7 +118,7 @@ export function whatIfInputFromConfig(text: string, path: string): WhatIfCluster
     file: parseConfigYaml(text).value as Record<string, unknown>,
     fileDigest: createHash('sha256').update(text).digest('hex'),
     cluster,
-    wiring: inferWiring(cluster),
+    wiring: inferWiringOfCards(cluster),
     deviations: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },
   };
 }
@@ -136,6 +138,7 @@ function assumedReplicas({ name, nodes, checks = [] }: Package): FailingCheck[] 
  */
 export function whatIfInputFromStatus(text: string, path: string, status: NodeStatus): WhatIfClusterInput {
   const configured = whatIfInputFromConfig(text, path);
+  const bondPorts = modelBondPorts(status);
   const hearing = status.nets.flatMap((net) => net.hearing);
   const unrelayed = status.packages.flatMap(({ name, moveFallback }) => (moveFallback === undefined ? [] : [name]));
   const noRelays = configured.cluster.packages.flatMap(({ name, nodes }) => (unrelayed.includes(name) ? nodes : []));
@@ -143,10 +146,10 @@ export function whatIfInputFromStatus(text: string, path: string, status: NodeSt
     ...configured,
     from: 'live',
     node: status.node,
-    wiring: inferWiring(configured.cluster, hearing),
+    wiring: inferWiringOfCards(configured.cluster, hearing, bondPorts),
     ...(noRelays.length > 0 && { noRelays: [...new Set(noRelays)] }),
     sharedSwitches: findSharedSwitches(configured.cluster, status),
-    bondPorts: modelBondPorts(status),
+    bondPorts,
     deviations: conditionFromStatus(configured.cluster, status),
   };
 }

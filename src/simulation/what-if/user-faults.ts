@@ -5,19 +5,25 @@ import type { Ms } from '../../core/input.js';
 import {
   cableFaultDurationMs,
   isArbiterFault,
+  isCableFault,
   isDiskOnlyFault,
   isProviderFault,
   parseFault,
   type Fault,
   type NicRef,
+  type Scenario,
 } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
-import { simulatedFenceDeviceName } from './model.js';
+import { buildSimulationModel, simulatedFenceDeviceName } from './model.js';
 import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
 import type { WhatIfClusterInput } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
 import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
-import { appliesToPort, toPortFaults } from './bonds.js';
+import { interfacesOf } from '../../../drivers/scenario/implied-vlans.js';
+import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
+import { resolveComponentNames } from './component-names.js';
+
+type Topology = Scenario['topology'];
 
 export interface TimedFault {
   at: Ms;
@@ -79,7 +85,7 @@ export function validateUserFault(situation: WhatIfClusterInput, text: string): 
     if (error instanceof UnknownFaultError) return refuse(`unknown fault "${error.verb}"`);
     return refuse(error instanceof Error ? error.message.split('\n')[0]! : String(error));
   }
-  const why = findFaultProblem(situation, fault);
+  const why = findFaultProblem(situation, fault, text);
   return why === null ? fault : refuse(why);
 }
 
@@ -91,16 +97,21 @@ const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
   ...(['ban-client', 'syn-flood', 'limit-pings'] as const),
 ];
 
-function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string | null {
+function findFaultProblem(situation: WhatIfClusterInput, fault: Fault, text: string): string | null {
   const { cluster, wiring } = situation;
   if (SCENARIO_ONLY_FAULTS.includes(fault.fault)) return `the fault ${fault.fault} is available only in scenario files`;
   const known = listFailableComponents(situation);
   const among = (what: string, name: string, kind: string): string | null =>
     known[kind]?.includes(name) ? null : unknownNameMessage(what, name, known[kind] ?? []);
+  const { topology } = buildSimulationModel(situation);
+  // A name is also valid if a scenario for this cluster could use it.
+  const isInModel = resolveComponentNames(text, topology, wiring)
+    .map(parseFault)
+    .every((part) => namesPartOf(topology, part));
   const nic = (at: NicRef): string | null => {
     const name = `${at.node}.${at.nic}`;
-    if (!known['bond ports']?.includes(name)) return among('interface', name, 'interfaces');
-    return appliesToPort(fault)
+    if (!known['bond ports']?.includes(name)) return isInModel ? null : among('interface', name, 'interfaces');
+    return isCableFault(fault) || fault.fault === 'admin-down' || fault.fault === 'delete'
       ? null
       : `the fault ${fault.fault} applies to a whole bond, and not to one of its ports`;
   };
@@ -135,8 +146,9 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
   }
   if ('at' in fault && fault.at !== undefined) return nic(fault.at);
   if ('node' in fault) return among('node', fault.node, 'nodes');
+  if (isInModel) return null;
   if ('switch' in fault) return among('switch', fault.switch, 'switches');
-  if ('trunk' in fault && fault.trunk !== undefined && !(fault.trunk in wiring.trunks))
+  if ('trunk' in fault && fault.trunk !== undefined)
     return known['trunks']
       ? unknownNameMessage('trunk', fault.trunk, known['trunks'])
       : 'this cluster has no trunk between switches, because no network is known to have more than one switch';
@@ -145,25 +157,30 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string |
   return null;
 }
 
-/**
- * Translates a user's fault to the faults to inject. There may be several, because a switch that carries several
- * networks is simulated as several bridges. `targets` maps each ping target's address to the simulated client that
- * answers for it.
- */
-export function toLabFaults(
-  { cluster, wiring, bondPorts = [] }: WhatIfClusterInput,
-  targets: Record<string, string>,
-  text: string,
-): string[] {
+/** Returns whether the fault names an interface, a switch, a trunk or a client of the topology. */
+function namesPartOf(topology: Topology, fault: Fault): boolean {
+  const { switches, trunks, clients } = topology;
+  if ('at' in fault && fault.at !== undefined) {
+    const { node, nic } = fault.at;
+    return node in clients ? nic === 'eth0' && isCableFault(fault) : interfacesOf(topology, node).includes(nic);
+  }
+  if ('trunk' in fault && fault.trunk !== undefined) {
+    const reversed = splitTrunkNameIntoSwitches(fault.trunk, switches).reverse().join('-');
+    return (
+      trunks.includes(fault.trunk) ||
+      (fault.fault !== 'trunk' && fault.fault !== 'clog-trunk' && trunks.includes(reversed))
+    );
+  }
+  return 'switch' in fault ? switches.includes(fault.switch) : 'client' in fault && fault.client in clients;
+}
+
+/** Translates a user's fault to the faults to inject, which include its direct consequences. */
+export function toLabFaults(situation: WhatIfClusterInput, topology: Topology, text: string): string[] {
+  const { cluster, wiring } = situation;
   const fault = parseFault(text);
-  if ('switch' in fault) return wiring.switches[fault.switch]!.bridges.map((bridge) => `${fault.fault} ${bridge}`);
-  const trunk = 'trunk' in fault ? fault.trunk : undefined;
-  if (trunk !== undefined)
-    return wiring.trunks[trunk]!.map((cable) => text.replace(/\S+/g, (word) => (word === trunk ? cable : word)));
-  if (fault.fault === 'client-off') return [`client-off ${targets[fault.client]!}`];
   if (fault.fault === 'bgp-off') return [text, ...routingDaemonCheckFaults(cluster, fault.node)];
   if (fault.fault === 'power-off' && nodesHostingArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
-  return toPortFaults(bondPorts, text);
+  return resolveComponentNames(text, topology, wiring);
 }
 
 /** Returns how long a fault that ends by itself keeps disturbing the cluster. */

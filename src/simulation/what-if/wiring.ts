@@ -38,6 +38,8 @@ export interface InferredWiring {
   switches: Record<string, { bridges: string[]; nics: string[]; nets: string[]; isRouters?: true }>;
   /** Maps each uplink, such as `left-core`, to the cables between bridges that model it. */
   trunks: Record<string, string[]>;
+  /** Maps the names that earlier versions gave to the switch of a single VLAN to the bridges of that VLAN. */
+  vlanSwitches?: Record<string, string[]>;
   /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
 }
@@ -98,7 +100,7 @@ function segmentsOf(cluster: Cluster): string[][] {
   return segments;
 }
 
-function merge(groups: string[][], first: string, second: string): void {
+export function merge(groups: string[][], first: string, second: string): void {
   const into = groups.find((group) => group.includes(first))!;
   const from = groups.find((group) => group.includes(second))!;
   if (into === from) return;
@@ -178,7 +180,7 @@ function connectedGroups(nics: readonly string[], connectivity: readonly Connect
   return groups;
 }
 
-function freeName(name: string, taken: readonly string[]): string {
+export function freeName(name: string, taken: readonly string[]): string {
   for (let i = 0; ; i++) {
     const candidate = i === 0 ? name : `${name}-${i}`;
     if (!taken.includes(candidate)) return candidate;

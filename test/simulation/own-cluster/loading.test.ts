@@ -9,6 +9,7 @@ import { renderScenarioReport } from '../../../src/simulation/pages/scenario-pag
 import { skippedReport } from '../../../src/simulation/report.js';
 import { DIRECT_CABLE, PAIR, powerLossIn, SAMPLES, scenarioFor } from './fixture.js';
 import { getNamedConfig } from '../../../drivers/scenario/floating.js';
+import { runConditions } from '../../../src/simulation/run-conditions.js';
 
 test('a mistake in the named file is reported with its line in that file', () => {
   expect(() => scenarioFor(PAIR.replace('[lb-01, lb-02]', '[lb-01, lb-03]'))).toThrow(/cluster\.yaml:12:\d+.*lb-03/);
@@ -89,9 +90,45 @@ test.each([
 test('a scenario with an inline configuration applies only its own files', () => {
   const inline = (command: string) =>
     parseScenario(
-      `title: t\ntopology: { switches: [a], nodes: {} }\ncluster: {}\nfiles: { more: {} }\n${stepWith(command)}`,
+      `title: t\ntopology: { switches: [a], nodes: { lb-01: {} } }\ncluster: {}\nfiles: { more: {} }\n${stepWith(command)}`,
       't.yaml',
     );
   expect(inline('apply more').files).toEqual({ more: {} });
   expect(() => inline('apply /etc/baton/cluster.yaml')).toThrow(/Define it under "files"/);
+});
+
+const faultWith = (step: string) => `steps: [{ at: 1s, ${step} }]\nuntil: 2s`;
+
+test.each([
+  [faultWith('fault: cut lb-01.eno3'), /unknown interface "lb-01.eno3"; did you mean "lb-01.eno2"/],
+  [faultWith('expect: { health: { lb-01.wlan0: up } }'), /unknown interface "lb-01.wlan0"/],
+  [
+    faultWith('expect: { alarms: { lb-01: [bananas] } }'),
+    /unknown alarm "bananas"; write a code from [^,]+, such as "node-lost"$/,
+  ],
+  [faultWith('fault: power-off lb-01.example.com'), /write "lb-01", which is the host name without its domain/],
+  [faultWith('fault: cut lb-01.example.com.eno2'), /write "lb-01.eno2"/],
+  [faultWith('do: "lb-01.example.com: surrender"'), /write "lb-01"/],
+  [DIRECT_CABLE.replace('lb-02: {', 'lb-02.example.com: {'), /a name without dots, such as "lb-02"/],
+  [DIRECT_CABLE.replace('eno1.20: rack-1', 'eth7: rack-1'), /uses the interface eno1.20, which lb-01 lacks/],
+  [
+    DIRECT_CABLE.replace('  cables:', '  lags: { lb-01: { bond0: { ports: [eth7] } } }\n  cables:'),
+    /unknown interface "eth7"/,
+  ],
+  ['steps: []', /until: this key is missing; write, for example, "until: 10s"/],
+])('a mistake gets a message that says what to write (%#)', (rest, message) => {
+  expect(() => scenarioFor(PAIR, rest)).toThrow(message);
+});
+
+test('a missing title, and a domain in the name of a node, get a message that says what to write', () => {
+  expect(() => parseScenario('cluster: ./c.yaml\nsteps: []\nuntil: 1s', 'x.yaml')).toThrow(
+    /missing; write, for example, "title: /,
+  );
+  expect(() => scenarioFor(PAIR.replaceAll('lb-01', 'lb-01.example.com'))).toThrow(/without dots, such as "lb-01"/);
+});
+
+test.each(['simulator', 'kernel'] as const)('a tie-breaker is not called etcd in the %s', (lab) => {
+  const scenario = scenarioFor(PAIR.replace('quorum: none', 'quorum: { arbiter: { baton: { address: 10.77.0.9 } } }'));
+  const text = JSON.stringify(runConditions(scenario, lab));
+  expect([text.includes('the tie-breaker'), text.includes('etcd')]).toEqual([true, false]);
 });

@@ -29,3 +29,12 @@ test('a step applies a file by its path', async () => {
   const next = `${PAIR}  mail: { nodes: [lb-02], resources: [{ address: 10.77.0.101 }] }\n`;
   expect(await failuresOf(scenarioFor(PAIR, steps, next))).toEqual([]);
 });
+
+test('an onDrain command is no fence agent', async () => {
+  const file = `${PAIR}    drain: 1s\n    onDrain: /bin/reload\n`;
+  const steps =
+    "steps: [{ at: 3s, do: 'lb-01: package move vip --to lb-02', expect: { holder: { vip: lb-02 } } }]\nuntil: 6s";
+  const { failures, timeline } = await runScenario(scenarioFor(file, steps), new SimulatorLab());
+  expect(timeline.map(({ entry }) => entry?.cause)).toContain('drained');
+  expect(failures).toEqual([]);
+});

@@ -14,6 +14,9 @@ describe('fault descriptions entered by a user', () => {
     ['loss 20% left-core'],
     ['saturate in beta.eth0'],
     ['client-off 10.77.0.254'],
+    ['client-off target1'],
+    ['cut client.eth0'],
+    ['switch-off core'],
     ['arbiter-freeze'],
     ['split alpha,arbiter|beta'],
     ['freeze-for beta 3s'],
@@ -54,7 +57,7 @@ describe('fault descriptions entered by a user', () => {
       /^switches: .*$/m,
       'switches: { a: [alpha.eth0, alpha.eth1, alpha.hb0], b: [beta.eth0, beta.eth1, beta.hb0] }',
     ]);
-    expect(toLabFaults(one, {}, 'loss 5% a-core in large')).toEqual([
+    expect(toLabFaults(one, buildSimulationModel(one).topology, 'loss 5% a-core in large')).toEqual([
       'loss 5% a/public-core/public in large',
       'loss 5% a/private1-core/private1 in large',
     ]);
@@ -65,8 +68,8 @@ describe('fault descriptions entered by a user', () => {
       /^switches: .*$/m,
       'switches: { lan: [alpha.eth0, beta.eth0, alpha.hb0, beta.hb0] }',
     ]);
-    const { targets } = buildSimulationModel(one);
-    expect(toLabFaults(one, targets, 'switch-off lan')).toEqual(['switch-off lan/public', 'switch-off lan/private1']);
-    expect(toLabFaults(one, targets, 'client-off 10.77.0.254')).toEqual(['client-off target1']);
+    const { topology } = buildSimulationModel(one);
+    expect(toLabFaults(one, topology, 'switch-off lan')).toEqual(['switch-off lan/public', 'switch-off lan/private1']);
+    expect(toLabFaults(one, topology, 'client-off 10.77.0.254')).toEqual(['client-off target1']);
   });
 });
