@@ -34,11 +34,13 @@ function expectExitCode(lines: string[], code: number): void {
   }
 }
 
-/** Returns the JUnit report that the job publishes. */
-function runCiJob(exitCode: number): string {
-  const { failover } = parse(read('.gitlab-ci.yml')) as { failover: CiJob };
-  expectExitCode(failover.script, exitCode);
-  return read(failover.artifacts.reports.junit);
+const commands = page.blocks.filter(({ info }) => info === 'sh').flatMap(({ text }) => text.trim().split('\n'));
+const [auditCommand, ...scenarioCommands] = commands;
+
+/** Returns the JUnit report of the scenario. */
+function runScenarioCommands(exitCode: number): string {
+  expectExitCode(scenarioCommands, exitCode);
+  return read('results.xml');
 }
 
 describe('the scenarios in the manual', { timeout: TIMEOUT_MS }, () => {
@@ -48,21 +50,27 @@ describe('the scenarios in the manual', { timeout: TIMEOUT_MS }, () => {
   });
   afterEach(() => removeDirectory(directory));
 
-  test('the commands of the guide succeed', () => {
-    const lines = page.blocks.filter(({ info }) => info === 'sh').flatMap(({ text }) => text.trim().split('\n'));
-    expectExitCode(lines, 0);
+  test('the CI job runs the first command of the guide, and accepts a file with single points of failure', () => {
+    const { audit } = parse(read('.gitlab-ci.yml')) as { audit: CiJob };
+    const [fetch, line] = audit.script as [string, string];
+    expect(line).toContain(auditCommand);
+    write(/ > (\S+)$/.exec(fetch)![1]!, read('cluster.yaml'));
+    expectExitCode([line], 0);
+    const report = read(audit.artifacts.reports.junit);
+    expect(report).toContain('<testcase name="service-off alpha vip"');
+    expect(report).not.toMatch(/<(?:failure|error|skipped)\b/);
   });
 
-  test('the CI job passes, and reports both expectations and the conditions for the whole run', () => {
-    const report = runCiJob(0);
+  test('the scenario passes, and reports both expectations and the conditions for the whole run', () => {
+    const report = runScenarioCommands(0);
     expect(report.match(/<testcase /g)).toHaveLength(3);
     expect(report).not.toMatch(/<(?:failure|error|skipped)\b/);
   });
 
-  test('the CI job fails after the edit that the guide suggests', () => {
+  test('the scenario fails after the edit that the guide suggests', () => {
     const [, from, to] = /change `(.+?)` to `(.+?)`/.exec(page.prose)!;
     write('failover.yaml', read('failover.yaml').replace(from!, to!));
-    expect(runCiJob(1).match(/<failure\b/g)).toHaveLength(1);
+    expect(runScenarioCommands(1).match(/<failure\b/g)).toHaveLength(1);
   });
 
   test('the example in the README passes on a cluster with its names', () => {

@@ -4,7 +4,7 @@ import { allParsedClusters } from '../../../drivers/scenario/parsed-cluster.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import { LAB_PROGRAM } from '../../../drivers/scenario/stand-ins.js';
 import { clientPortsOf } from '../../../drivers/simulator/clients/service-ports.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package, PackageProgram } from '../../config/cluster.js';
 import { findPackage } from '../../core/base/lookup.js';
 import { checkRunsOn } from '../../core/health/checks/check.js';
 import { testsService } from '../../core/placement/candidates/priorities.js';
@@ -70,9 +70,12 @@ export function missingProgramPeriods(
 /** Returns how many programs of the package the lab can observe, whichever of the scenario's configurations is active. */
 export function expectedProgramCount(lab: ScenarioTestEnvironment['name'], scenario: Scenario, name: string): number {
   const observesAll = lab === 'simulator' || scenario.clusterFile !== undefined;
+  // A program of another user cannot leave the file by which the kernel lab knows that it has started.
+  const isObserved = ({ commands, user }: PackageProgram): boolean =>
+    observesAll || (commands.start[0] === LAB_PROGRAM && user === undefined);
   const counts = allParsedClusters(scenario)
     .flatMap((cluster) => findPackage(cluster, name) ?? [])
-    .map((pkg) => programsInStartOrder(pkg).filter(({ commands }) => observesAll || commands.start[0] === LAB_PROGRAM))
+    .map((pkg) => programsInStartOrder(pkg).filter(isObserved))
     .map(({ length }) => length);
   return counts.length === 0 ? 0 : Math.min(...counts);
 }

@@ -2,7 +2,7 @@
  * Decides when a simulation can end early, because the cluster has recovered from its faults. A run in which a service
  * is still down never ends early, so a slow recovery is not mistaken for a permanent outage.
  */
-import { parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { isReachabilityFault, parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import { eventTraits } from '../../core/event-catalog.js';
@@ -80,7 +80,9 @@ export function isServedAgain(lab: SimulatorLab, fromMs: Ms, harmless: readonly 
  */
 export function serviceRecoveryMs(cluster: Cluster, steps: Scenario['steps']): Ms {
   const faults = steps.flatMap(({ fault }) => (fault === undefined ? [] : parseFault(fault)));
-  const checksMs = faults.some(({ fault }) => fault === 'service-off') ? maxHealthCheckDetectionMs(cluster) : 0;
+  const checksMs = faults.some((fault) => fault.fault === 'service-off' || isReachabilityFault(fault))
+    ? maxHealthCheckDetectionMs(cluster)
+    : 0;
   return checksMs + faults.reduce((sum, fault) => sum + programRecoveryMs(cluster, fault), 0);
 }
 

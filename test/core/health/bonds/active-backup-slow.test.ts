@@ -108,7 +108,7 @@ test("with bondPorts: ignore, nothing listens, but a virtual MAC address follows
     lab.network.hosts
       .get('alpha')!
       .nics.get('bond0')!
-      .lag!.ports.map(({ listener }) => listener),
-  ).toEqual([null, null]);
+      .lag!.ports.map(({ listeners }) => listeners.size),
+  ).toEqual([0, 0]);
   expect(events('announced')).toContainEqual(expect.objectContaining({ cause: 'port', address: '10.77.0.100' }));
 });
