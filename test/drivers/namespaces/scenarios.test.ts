@@ -39,7 +39,7 @@ describe('the scenarios that ship with baton', () => {
     (_name, scenario) => {
       const { topology } = scenario;
       const wiring = planCabling(topology);
-      const lags = Object.entries(topology.lags).flatMap(([node, own]) =>
+      const lags = [...Object.entries(topology.lags), ...Object.entries(topology.vlans ?? {})].flatMap(([node, own]) =>
         Object.keys(own).map((lag) => `${node}.${lag}`),
       );
       const nics = [...wiring.cables.map((cable) => `${cable.owner}.${cable.nic}`), ...lags];
