@@ -1,5 +1,13 @@
 # Both networks are VLANs on one bond. The switch port of alpha's active port loses the public VLAN, while the private one
 # still passes. The backup port carries both, so alpha changes to it instead of giving up the package.
+#
+#                                 client
+#                                    │
+#        ┌──────────┐  trunk   ┌─────┴────┐
+#        │   left   ├──────────┤  right   │
+#        └─┬──────┬─┘          └─┬──────┬─┘
+#        eth0   eth0           eth1   eth1
+#        alpha  beta           alpha  beta
 title: a switch port loses one VLAN, and the bond changes to its backup port
 labs: [simulator]
 why: the switches of the kernel lab have no VLANs

@@ -107,7 +107,9 @@ describe('the demo', () => {
 
   it('with --verbose, the demo lists every raw event in order, with package names and no negative times', () => {
     const raw = steps.flatMap((step) => stepText(step, paint, true)).filter((line) => line.includes(' | '));
-    expect(raw).toHaveLength(report.timeline.filter(({ what }) => what !== 'say' && what !== 'outage').length);
+    expect(raw).toHaveLength(
+      report.timeline.filter(({ what }) => what !== 'downtime' && what !== 'say' && what !== 'outage').length,
+    );
     const times = raw.map((line) => (line.trim().startsWith('startup') ? 0 : parseFloat(line)));
     expect(times).toEqual([...times].sort((a, b) => a - b));
     expect(times[0]).toBe(0);

@@ -146,7 +146,8 @@ function findFaultProblem(situation: WhatIfClusterInput, fault: Fault, text: str
   }
   if ('at' in fault && fault.at !== undefined) return nic(fault.at);
   if ('node' in fault) return among('node', fault.node, 'nodes');
-  if (isInModel) return null;
+  const namesRouters = 'switch' in fault && wiring.switches[fault.switch]?.isRouters === true;
+  if (isInModel && !namesRouters) return null;
   if ('switch' in fault) return among('switch', fault.switch, 'switches');
   if ('trunk' in fault && fault.trunk !== undefined)
     return known['trunks']
