@@ -50,16 +50,20 @@ describe('the scenarios in the manual', { timeout: TIMEOUT_MS }, () => {
   });
   afterEach(() => removeDirectory(directory));
 
-  test('the CI job runs the first command of the guide, and accepts a file with single points of failure', () => {
-    const { audit } = parse(read('.gitlab-ci.yml')) as { audit: CiJob };
-    const [fetch, line] = audit.script as [string, string];
-    expect(line).toContain(auditCommand);
-    write(/ > (\S+)$/.exec(fetch)![1]!, read('cluster.yaml'));
-    expectExitCode([line], 0);
-    const report = read(audit.artifacts.reports.junit);
-    expect(report).toContain('<testcase name="service-off alpha vip"');
-    expect(report).not.toMatch(/<(?:failure|error|skipped)\b/);
-  });
+  test(
+    'the CI job runs the first command of the guide, and accepts a file with single points of failure',
+    { tags: 'release' },
+    () => {
+      const { audit } = parse(read('.gitlab-ci.yml')) as { audit: CiJob };
+      const [fetch, line] = audit.script as [string, string];
+      expect(line).toContain(auditCommand);
+      write(/ > (\S+)$/.exec(fetch)![1]!, read('cluster.yaml'));
+      expectExitCode([line], 0);
+      const report = read(audit.artifacts.reports.junit);
+      expect(report).toContain('<testcase name="service-off alpha vip"');
+      expect(report).not.toMatch(/<(?:failure|error|skipped)\b/);
+    },
+  );
 
   test('the scenario passes, and reports both expectations and the conditions for the whole run', () => {
     const report = runScenarioCommands(0);

@@ -36,13 +36,13 @@ const failing = ({ verdict }: JudgedAudit) =>
   verdict.faults.flatMap(({ fault, failures }) => (failures.length > 0 ? fault : []));
 
 test('a slower check fails the comparison and the limit, while accepted single points of failure do not', async () => {
-  const report = await audit(PAIR.replace('200ms', '2s'), { old: PAIR, maxDowntimeMs: 3500 });
+  const report = await audit(PAIR.replace('200ms', '5s'), { old: PAIR, maxDowntimeMs: 8000 });
   expect(report.findings.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['switch', 'quorum']));
   expect(report.verdict).toMatchObject({ isAccepted: false, failures: [] });
   expect(report.verdict.faults.filter(({ failures }) => failures.length > 0)).toEqual([
     {
       fault: 'service-off lb-01 web',
-      failures: [expect.stringContaining('before'), expect.stringContaining('limit of 3.5s')],
+      failures: [expect.stringContaining('before'), expect.stringContaining('limit of 8s')],
     },
   ]);
   const junit = auditToJunit(report, 1);
