@@ -158,6 +158,32 @@ describe('with announceRate 5, an old server that has 20 addresses', () => {
   });
 });
 
+describe.each([
+  { count: 2, announceRate: 8 },
+  { count: 3, announceRate: 5 },
+  { count: 6, announceRate: 15 },
+])('behind ARP suppression, with $count virtual IPs and announceRate $announceRate', ({ count, announceRate }) => {
+  const addresses = virtualIps(count);
+  const options = { addresses, net: { announceRate }, before: ['suppress-arp lan'] };
+  const loneBoot = ['power-off beta', 'power-off alpha', 1, '-power-off beta', 20];
+
+  test('a node that boots alone starts the package', async () => {
+    const { play, holders } = await start(options);
+    expect(holders()).toEqual(['alpha']);
+    await play(...loneBoot);
+    expect(holders()).toEqual(['beta']);
+  });
+
+  test('it waits while another host has one of the addresses, and starts when that host is gone', async () => {
+    const { play, holders, alarms } = await start(options);
+    await play('power-off beta', 'power-off alpha', `claim other ${addresses.at(-1)}`, ...loneBoot.slice(2));
+    expect(holders()).toEqual([]);
+    expect(alarms('beta')).toContain('address-in-use');
+    await play('client-off other', 10);
+    expect(holders()).toEqual(['beta']);
+  });
+});
+
 test('the coordinator waits for probes that announceRate slows down', async () => {
   const { play, holders } = await start({ addresses: virtualIps(8), net: { announceRate: 1 } });
   expect(holders()).toEqual([]);

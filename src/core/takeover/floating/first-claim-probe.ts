@@ -105,10 +105,17 @@ function sendProbes(context: TakeoverContext, probe: FirstClaimProbe, round: rea
     if (!observed?.carrier) continue;
     const mac = isBroadcastRound(probe) ? undefined : probe.macs?.[id];
     out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(env.cluster, observed, prefix.address, mac) });
-    if (mac !== undefined) (probe.unansweredUnicasts ??= {})[id] = true;
+    recordProbe(probe, id, mac === undefined ? 'broadcast' : 'unicast');
     countProbe(context, floating);
   }
   return round.length;
+}
+
+function recordProbe(probe: FirstClaimProbe, id: string, kind: 'broadcast' | 'unicast'): void {
+  if (kind === 'unicast') {
+    (probe.unansweredUnicasts ??= {})[id] = true;
+    delete probe.laterBroadcasts?.[id];
+  } else if (probe.unansweredUnicasts?.[id]) (probe.laterBroadcasts ??= {})[id] = true;
 }
 
 function countProbe(context: TakeoverContext, { net, prefix }: FloatingAddress): void {
@@ -132,8 +139,10 @@ export function recordFirstClaimAnswer(
   const mayBeShared = mac === floating.mac || (!isInherited && isOtherOwnMac({ state }, mac));
   if (isOwnMac({ env, state }, mac) && !mayBeShared) return;
   if (probe.unansweredUnicasts?.[floating.id]) {
-    if (isBroadcastRound(probe) && probe.macs?.[floating.id] === mac) return;
+    // The round cannot tell which kind of probe is being answered, because an answer for another address ends it.
+    if (probe.laterBroadcasts?.[floating.id] && probe.macs?.[floating.id] === mac) return;
     delete probe.unansweredUnicasts;
+    delete probe.laterBroadcasts;
   }
   if (mayBeShared) delete probe.macs?.[floating.id];
   else (probe.macs ??= {})[floating.id] = mac;

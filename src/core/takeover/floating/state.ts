@@ -86,6 +86,8 @@ export interface FirstClaimProbe {
   macs?: Record<string, string>;
   /** The addresses whose unicast probe is unanswered. Only for these can an answer to a broadcast be put down to a switch. */
   unansweredUnicasts?: Record<string, true>;
+  /** Those of these addresses whose last probe was a broadcast. */
+  laterBroadcasts?: Record<string, true>;
   /** The latest answer from another host. */
   answer?: { address: string; mac: string };
   /** The last heartbeat from the package's node, and the number of rounds since the first answer that have had one. */
