@@ -1,9 +1,14 @@
-/** Installs the Node that runs the simulator fastest, and prints its path. If that fails, it prints the path of this Node. */
-import { FASTEST_NODE_VERSION, installNode } from '../other-node.js';
+/**
+ * `fastest-node.js PROGRAM [ARGUMENT...]` runs a program on the Node that runs the simulator fastest. If that version
+ * cannot be installed, it uses this one.
+ */
+import { spawnSync } from 'node:child_process';
+import { FASTEST_NODE_VERSION, fastestNodeCommand, installNode } from '../other-node.js';
 
 try {
-  console.log(installNode(FASTEST_NODE_VERSION));
+  installNode(FASTEST_NODE_VERSION);
 } catch (error) {
   console.error(`${(error as Error).message}. The simulations run on Node ${process.versions.node}, and take longer.`);
-  console.log(process.execPath);
 }
+const [node, ...flags] = fastestNodeCommand();
+process.exitCode = spawnSync(node, [...flags, ...process.argv.slice(2)], { stdio: 'inherit' }).status ?? 1;
