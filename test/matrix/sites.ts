@@ -13,6 +13,10 @@ export interface Site {
   /** What is wrong with the standby ports from the start. */
   standbyPorts?: 'other-vlan' | 'filtered';
   suppressesArp?: true;
+  /** The number of virtual IPs on each client network. The default is one. */
+  virtualIps?: number;
+  /** Further keys of the configuration file: for each client network, for the package, and at the top level. */
+  settings?: { net?: object; package?: object; cluster?: object };
 }
 
 export const SITES: Record<string, Site> = {
@@ -53,7 +57,8 @@ export const nodesOf = ({ quorum }: Site): string[] => [
   ...(quorum === 'three-nodes' ? ['gamma'] : []),
 ];
 export const isGateway = ({ nics }: Site): boolean => nics.includes('wan0');
-const hasTrunk = ({ nics, standbyPorts }: Site): boolean => nics.includes('eth1') && standbyPorts !== 'other-vlan';
+export const hasTrunk = ({ nics, standbyPorts }: Site): boolean =>
+  nics.includes('eth1') && standbyPorts !== 'other-vlan';
 
 function describeFault(fault: MatrixFault): string {
   if (!('node' in fault)) return fault.kind;
@@ -178,27 +183,39 @@ function topologyOf(site: Site): object {
 }
 
 function clusterOf(site: Site): object {
-  const { nics, quorum } = site;
+  const { nics, quorum, virtualIps = 1, settings = {} } = site;
   const netsOfNode = (number: number): object => ({
     lan: { primary: 'eth0', address: `10.77.0.${number}/24`, ...(nics.includes('eth1') && { standby: ['eth1'] }) },
     ...(nics.includes('hb0') && { private: { primary: 'hb0', address: `10.78.0.${number}/24` } }),
     ...(isGateway(site) && { wan: { primary: 'wan0', address: `203.0.113.${number}/24` } }),
   });
-  const resources = [
-    { address: VIRTUAL_IP, net: 'lan' },
-    ...(isGateway(site) ? [{ address: '203.0.113.100', net: 'wan' }] : []),
-  ];
+  const resources = Array.from({ length: virtualIps }, (_, i) => [
+    { address: `10.77.0.${100 + i}`, net: 'lan' },
+    ...(isGateway(site) ? [{ address: `203.0.113.${100 + i}`, net: 'wan' }] : []),
+  ]).flat();
   return {
+    ...settings.cluster,
     ...(quorum === undefined && { quorum: 'none', onTargetLoss: 'keep' }),
     ...(quorum === 'arbiter' && { quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } } }),
     nets: {
-      lan: { heartbeat: 'public', ...(!isGateway(site) && { targets: ['10.77.0.254'] }) },
+      lan: { heartbeat: 'public', ...(!isGateway(site) && { targets: ['10.77.0.254'] }), ...settings.net },
       ...(nics.includes('hb0') && { private: { heartbeat: 'private' } }),
-      ...(isGateway(site) && { wan: { heartbeat: 'public', targets: ['203.0.113.254'] } }),
+      ...(isGateway(site) && { wan: { heartbeat: 'public', targets: ['203.0.113.254'], ...settings.net } }),
     },
     nodes: Object.fromEntries(nodesOf(site).map((node, i) => [node, netsOfNode(i + 1)])),
-    packages: { vip: { nodes: nodesOf(site), resources, checks: [{ tcp: 80 }] } },
+    packages: { vip: { nodes: nodesOf(site), resources, checks: [{ tcp: 80 }], ...settings.package } },
   };
+}
+
+/** Returns the keys of a scenario that describe the site. */
+export function scenarioKeysOf(site: Site): object {
+  const before = [
+    ...(site.standbyPorts === 'filtered' ? nodesOf(site).map((node) => `filter-addresses ${node}.eth1`) : []),
+    ...(site.suppressesArp
+      ? site.nics.filter((nic) => nic !== 'hb0').map((nic) => `suppress-arp ${SWITCHES[nic]}`)
+      : []),
+  ];
+  return { always: { twoHolders: '1m', tcp: false }, topology: topologyOf(site), cluster: clusterOf(site), before };
 }
 
 /** Returns the text of the scenario that plays the faults five seconds apart, with the default timing. */
@@ -207,16 +224,9 @@ export function scenarioText(site: Site, history: History): string {
   // Flapping ends by itself at the time of the repair.
   const repair = repaired && repaired.kind !== 'flap' ? [{ at: `${REPAIR_MS}ms`, heal: scenarioFault(repaired) }] : [];
   const firstAtMs = SECOND_FAULT_MS - (faults.length - 1) * BETWEEN_FAULTS_MS;
-  const before = [
-    ...(site.standbyPorts === 'filtered' ? nodesOf(site).map((node) => `filter-addresses ${node}.eth1`) : []),
-    ...(site.suppressesArp ? ['suppress-arp left', 'suppress-arp right'] : []),
-  ];
   return JSON.stringify({
     title: describeHistory(history),
-    always: { twoHolders: '1m', tcp: false },
-    topology: topologyOf(site),
-    cluster: clusterOf(site),
-    before,
+    ...scenarioKeysOf(site),
     steps: faults
       .flatMap((it, i) => stepsFor(site, it, faults.slice(0, i), firstAtMs + i * BETWEEN_FAULTS_MS))
       .concat(repair),

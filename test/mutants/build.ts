@@ -17,9 +17,15 @@ const BANNER =
 type SourceChange = Pick<Mutant, 'name' | 'edits'>;
 
 export class MutantBuilder {
+  readonly #entryPoint: string;
   #context: BuildContext | null = null;
   #mutant: SourceChange | null = null;
   #last: Promise<unknown> = Promise.resolve();
+
+  /** `entryPoint` is relative to the repository root. */
+  constructor(entryPoint = 'test/mutants/subject.ts') {
+    this.#entryPoint = entryPoint;
+  }
 
   /**
    * Returns the bundled source, without a bug if `mutant` is null. Builds run one at a time, because a build could
@@ -34,7 +40,7 @@ export class MutantBuilder {
   async #build(mutant: SourceChange | null): Promise<string> {
     this.#mutant = mutant;
     this.#context ??= await context({
-      entryPoints: [join(REPO_ROOT, 'test/mutants/subject.ts')],
+      entryPoints: [join(REPO_ROOT, this.#entryPoint)],
       bundle: true,
       write: false,
       platform: 'node',

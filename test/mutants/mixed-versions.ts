@@ -1,10 +1,15 @@
 /** Builds an explorer in which each start of a daemon runs, at random, today's state machine or that of the last release. */
 import { dirname, join } from 'node:path';
-import { buildRelease, RELEASES } from '../release.js';
+import { buildRelease, RELEASES, type Release } from '../release.js';
 import type { Mutant } from './mutant.js';
 
 export function mixedVersions(): Pick<Mutant, 'name' | 'edits'> {
-  const released = join(dirname(buildRelease(RELEASES.at(-1))), '../dist/src/core/node.js');
+  return withReleasedDaemons(RELEASES.at(-1)!, 'seed % 2');
+}
+
+/** `condition` is the source of an expression that says whether a start of a daemon runs the release. */
+export function withReleasedDaemons(release: Release, condition: string): Pick<Mutant, 'name' | 'edits'> {
+  const released = join(dirname(buildRelease(release)), '../dist/src/core/node.js');
   const nodeImport = "import { Node } from '../../../src/core/node.js';";
   return {
     name: 'mixed-versions',
@@ -23,12 +28,12 @@ import { upgradeStatus } from '../../../src/client/released-status.js';`,
       {
         file: 'drivers/simulator/daemon/daemon.ts',
         find: 'new Node(',
-        replace: 'new (seed % 2 ? ReleasedNode : Node)(',
+        replace: `new (${condition} ? ReleasedNode : Node)(`,
       },
       {
         file: 'drivers/simulator/daemon/daemon.ts',
         find: 'version: VERSION }',
-        replace: `version: seed % 2 ? '${RELEASES.at(-1)}' : VERSION }`,
+        replace: `version: ${condition} ? '${release}' : VERSION }`,
       },
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },

@@ -1,0 +1,66 @@
+/** Builds the versions of the state machine that can play a history. All of them run in today's simulator. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { MutantBuilder } from '../mutants/build.js';
+import { withReleasedDaemons } from '../mutants/mixed-versions.js';
+import type { Mutant } from '../mutants/mutant.js';
+import { RELEASES, type Release } from '../release.js';
+import type { History } from './history.js';
+import type { play, Play } from './play.js';
+
+/** `current` is the source as it is, and `staying-put` is that source without its optional moves. */
+export type ContenderName = 'current' | 'staying-put' | Release;
+export const CONTENDER_NAMES: readonly ContenderName[] = ['current', 'staying-put', ...RELEASES];
+
+export interface Contender {
+  name: ContenderName;
+  play: typeof play;
+}
+
+const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
+  name: 'staying-put',
+  edits: [
+    {
+      file: 'src/core/placement/policies/lossy-link.ts',
+      find: 'const { snapshot, orders, candidate, allowed } = inputs;',
+      replace: 'return null; const { snapshot, orders, candidate, allowed } = inputs;',
+    },
+    {
+      file: 'src/core/placement/policies/unreachable.ts',
+      find: 'facts.isAnswering) return pkg.reachability?.failover === true;',
+      replace: 'facts.isAnswering) return false;',
+    },
+  ],
+};
+
+function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {
+  if (name === 'current') return null;
+  return name === 'staying-put' ? STAYING_PUT : withReleasedDaemons(name, 'true');
+}
+
+/** The candidate is compared with several references, but has to play each history only once. */
+function rememberingPlays(playAnew: typeof play): typeof play {
+  const plays = new WeakMap<History, Play[]>();
+  return async (history, timingSeed) => {
+    const known = plays.get(history) ?? [];
+    plays.set(history, known);
+    known[timingSeed] ??= await playAnew(history, timingSeed);
+    return known[timingSeed];
+  };
+}
+
+export async function buildContender(name: ContenderName): Promise<Contender> {
+  const builder = new MutantBuilder('test/histories/play.ts');
+  const folder = createTempDirectory('contender');
+  try {
+    const file = join(folder, 'play.mjs');
+    writeFileSync(file, await builder.build(changeFor(name)));
+    const bundle = (await import(pathToFileURL(file).href)) as Pick<Contender, 'play'>;
+    return { name, play: rememberingPlays(bundle.play) };
+  } finally {
+    removeDirectory(folder);
+    await builder.end();
+  }
+}

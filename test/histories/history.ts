@@ -1,0 +1,51 @@
+/** Defines a history, which is a site and the faults that happen there, and writes it as a scenario. */
+import type { Ms } from '../../src/core/input.js';
+import { scenarioKeysOf, type Site } from '../matrix/sites.js';
+
+export interface TimedFault {
+  /** The fault as a scenario's step names it. */
+  text: string;
+  /** The node that it affects. It is absent for a switch, the router or the arbiter. */
+  node?: string;
+  fromMs: Ms;
+  /** The time of the repair. It is absent if the fault lasts, or ends by itself as a flap does. */
+  repairedMs?: Ms;
+}
+
+export interface History {
+  seed: number;
+  site: Site;
+  faults: readonly TimedFault[];
+}
+
+/** Every site serves its client by this time, so earlier downtime does not count. */
+export const START_MS: Ms = 6000;
+export const END_MS: Ms = 50_000;
+
+function stepsOf({ faults }: History): object[] {
+  const steps = faults.flatMap(({ text, fromMs, repairedMs }) => [
+    { atMs: fromMs, step: { fault: text } },
+    ...(repairedMs === undefined ? [] : [{ atMs: repairedMs, step: { heal: text } }]),
+  ]);
+  return steps.sort((a, b) => a.atMs - b.atMs).map(({ atMs, step }) => ({ at: `${atMs}ms`, ...step }));
+}
+
+/** Returns the keys of the scenario file. `timingSeed` selects the simulator's delays, phases and lost frames. */
+export function scenarioOf(history: History, timingSeed: number): object {
+  return {
+    title: `history ${history.seed}`,
+    labs: ['simulator'],
+    why: 'the result depends on the timing that the seed selects',
+    world: { seed: timingSeed },
+    ...scenarioKeysOf(history.site),
+    steps: stepsOf(history),
+    until: `${END_MS}ms`,
+  };
+}
+
+export function describeFaults({ faults }: History): string {
+  const seconds = (ms: Ms): string => (ms / 1000).toFixed(1);
+  const describe = ({ text, fromMs, repairedMs }: TimedFault): string =>
+    `${text} at ${seconds(fromMs)} s${repairedMs === undefined ? '' : ` until ${seconds(repairedMs)} s`}`;
+  return faults.map(describe).join('; ');
+}

@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest';
+import type { Contender } from './contenders.js';
+import { END_MS, type History } from './history.js';
+import { judgeHistory, judgePlays } from './judge.js';
+import type { Play } from './play.js';
+import { shortenHistory } from './shorten.js';
+
+/** All times are in seconds. `arrivals` maps the time of each arrival to its node. */
+function played(arrivals: Record<number, string>, down: [number, number][], heldUntil = END_MS / 1000): Play {
+  const entries = Object.entries(arrivals).map(([at, node]) => ({ node, fromMs: Number(at) * 1000 }));
+  return {
+    stays: entries.map((stay, i) => ({ ...stay, toMs: entries[i + 1]?.fromMs ?? END_MS })),
+    downtime: down.map(([from, to]) => ({ fromMs: from * 1000, toMs: to * 1000 })),
+    held: [{ fromMs: 0, toMs: heldUntil * 1000 }],
+  };
+}
+
+const historyOf = (faults: History['faults']): History => ({ seed: 1, site: { nics: ['eth0'] }, faults });
+const cutOfBetaAt = (seconds: number) => [{ text: 'cut beta.eth0', node: 'beta', fromMs: seconds * 1000 }];
+const STAYS = played({ 0: 'alpha' }, []);
+const MOVES = { 0: 'alpha', 10: 'beta' };
+
+test.each([
+  { why: 'it is within the spread', candidate: played({ 0: 'alpha' }, [[10, 12]]), verdict: { is: 'no-worse' } },
+  { why: 'it is beyond the spread', candidate: played({ 0: 'alpha' }, [[10, 12.1]]), kind: 'same-node-serves-worse' },
+  { why: 'nobody has the address', candidate: played({ 0: 'alpha' }, [[10, 50]], 10), kind: 'no-node-serves' },
+  { why: 'a harmful move is kept', candidate: played(MOVES, [[10, 50]]), kind: 'moved-to-worse-node' },
+  {
+    why: 'a helpful move is missed',
+    candidate: played({ 0: 'alpha' }, [[10, 50]]),
+    reference: played(MOVES, []),
+    kind: 'stayed-on-worse-node',
+  },
+  {
+    why: 'a harmful move is undone in time',
+    candidate: played({ ...MOVES, 18: 'alpha' }, [[10, 18]]),
+    verdict: { is: 'trade-off', kinds: ['move-undone'] },
+  },
+  {
+    why: 'it is undone too late',
+    candidate: played({ ...MOVES, 21: 'alpha' }, [[10, 21]]),
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'it is undone, but repeated',
+    candidate: played({ ...MOVES, 14: 'alpha', 20: 'beta', 24: 'alpha' }, [
+      [10, 14],
+      [20, 24],
+    ]),
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'the fault begins after the move',
+    candidate: played(MOVES, [[20, 30]]),
+    faults: cutOfBetaAt(20),
+    verdict: { is: 'trade-off', kinds: ['fault-after-move'] },
+  },
+  {
+    why: 'that fault is never left',
+    candidate: played(MOVES, [[20, 50]]),
+    faults: cutOfBetaAt(20),
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'the fault was there before',
+    candidate: played(MOVES, [[10, 20]]),
+    faults: cutOfBetaAt(9),
+    kind: 'moved-to-worse-node',
+  },
+])('the judge classifies a history in which $why', ({ candidate, reference = STAYS, faults = [], kind, verdict }) => {
+  expect(judgePlays({ history: historyOf(faults), candidate, reference })).toMatchObject(
+    verdict ?? { is: 'worse', kind },
+  );
+});
+
+test.each([
+  { worseWith: [1], is: 'no-worse' },
+  { worseWith: [1, 3], is: 'worse' },
+])('a history that is worse with the timing seeds $worseWith is $is', async ({ worseWith, is }) => {
+  const contender = (seeds: number[]): Contender => ({
+    name: 'current',
+    play: (_, seed) => Promise.resolve(seeds.includes(seed) ? played(MOVES, [[10, 50]]) : STAYS),
+  });
+  expect(await judgeHistory(historyOf([]), contender(worseWith), contender([]))).toMatchObject({ is });
+});
+
+test('a shortened history keeps only the faults and the settings that it needs', async () => {
+  const faults = ['a', 'b', 'c'].map((text) => ({ text, fromMs: 0 }));
+  const settings = { net: { announceRate: 5, targets: [] } };
+  const history: History = { seed: 1, site: { nics: ['eth0'], suppressesArp: true, virtualIps: 2, settings }, faults };
+  const isWorse = ({ site, faults: left }: History) =>
+    Promise.resolve(left.includes(faults[1]!) && site.virtualIps === 2 && 'announceRate' in site.settings!.net!);
+  expect(await shortenHistory(history, isWorse)).toEqual({
+    seed: 1,
+    site: { nics: ['eth0'], virtualIps: 2, settings: { net: { announceRate: 5 } } },
+    faults: [faults[1]],
+  });
+});

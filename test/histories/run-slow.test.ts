@@ -1,0 +1,43 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseScenario } from '../../src/simulation/load.js';
+import { compiledPathOf } from '../kit/compiled.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
+import { fastestNodeCommand } from '../other-node.js';
+import { whyReleasesUnavailable } from '../release.js';
+
+function run(...args: string[]) {
+  const [node, ...flags] = fastestNodeCommand();
+  return spawnSync(node, [...flags, compiledPathOf(new URL('run.ts', import.meta.url)), ...args], { encoding: 'utf8' });
+}
+
+const withReleases = test.skipIf(whyReleasesUnavailable());
+
+withReleases('a few histories are no worse than with the last release, or than staying put', () => {
+  const { status, stdout, stderr } = run('--seeds', '1..4');
+  expect(stdout + stderr).toMatch(/^Played 4 histories: /);
+  expect(status).toBe(0);
+});
+
+withReleases.each([
+  { seed: 84, kind: 'moved-to-worse-node', fault: 'a flapping link moves the package into a firewall' },
+  { seed: 148, kind: 'no-node-serves', fault: 'a node that boots alone never starts the package' },
+])('the judge finds and saves that with 0.8.0, $fault', { tags: 'release' }, ({ seed, kind }) => {
+  const out = directoryForTest('histories');
+  const { status, stdout } = run('--seeds', String(seed), '--candidate', '0.8.0', '--against', '0.7.0', '--out', out);
+  expect(stdout).toContain(`seed ${seed}: ${kind},`);
+  expect(status).toBe(1);
+  const file = join(out, `history-${seed}-0.7.0.yaml`);
+  expect(parseScenario(readFileSync(file, 'utf8'), file).steps).not.toEqual([]);
+});
+
+test.each([
+  { args: ['--seeds', '9..1'], message: 'a rising range' },
+  { args: ['--against', '0.0.1'], message: 'is not a version' },
+])('$args is a usage error', ({ args, message }) => {
+  const { status, stderr } = run(...args);
+  expect(stderr).toContain(message);
+  expect(status).toBe(2);
+});
