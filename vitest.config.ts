@@ -31,7 +31,7 @@ const TEXTS = new Map(testFiles().map((path) => [path, readFileSync(join(ROOT, p
 const FILES = [...TEXTS].map(([path, text]) => ({ path, suite: suiteOf(path, text) }));
 const filesIn = (suite: Suite, except: string[] = []): string[] =>
   FILES.filter((file) => file.suite === suite && !except.includes(file.path)).map(({ path }) => path);
-const SIMULATIONS = filesIn('slow').filter((path) => isSimulation(path, TEXTS.get(path)!));
+const SIMULATIONS = filesIn('slow').filter((path) => isSimulation(path, TEXTS.get(path)));
 const RELEASE_SLOW = filesIn('release').filter((path) => path.endsWith('-slow.test.ts'));
 const matches = (path: string, pattern: RegExp): boolean => pattern.test(TEXTS.get(path)!);
 
