@@ -139,8 +139,15 @@ describe('the topology layout of every bundled scenario', () => {
 
   it('each NIC in a topology layout has a cable that ends on the edge of its switch', () => {
     for (const { name, plan, scenario } of plans) {
-      const cards = Object.values(scenario.topology.nodes).flatMap((nics) => Object.keys(nics));
-      expect([name, plan.cables.length]).toEqual([name, cards.length]);
+      const { nodes, lags, vlans = {} } = scenario.topology;
+      // A card that carries VLANs, itself or in a bond, has one cable for each of them.
+      const cableCounts = Object.entries(nodes).flatMap(([node, cards]) =>
+        Object.keys(cards).map((card) => {
+          const carries = ({ on }: { on: string }) => on === card || lags[node]?.[on]?.ports.includes(card);
+          return Math.max(1, Object.values(vlans[node] ?? {}).filter(carries).length);
+        }),
+      );
+      expect([name, plan.cables.length]).toEqual([name, cableCounts.reduce((sum, count) => sum + count)]);
       for (const { switch: home, to } of plan.cables) {
         const box = plan.switches.find((one) => one.name === home)!;
         expect(to[0]).toBeGreaterThan(box.x);
