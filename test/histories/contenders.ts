@@ -21,18 +21,7 @@ export interface Contender {
 
 const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
   name: 'staying-put',
-  edits: [
-    {
-      file: 'src/core/placement/policies/lossy-link.ts',
-      find: 'const { snapshot, orders, candidate, allowed } = inputs;',
-      replace: 'return null; const { snapshot, orders, candidate, allowed } = inputs;',
-    },
-    {
-      file: 'src/core/placement/policies/unreachable.ts',
-      find: 'facts.isAnswering) return pkg.reachability?.failover === true;',
-      replace: 'facts.isAnswering) return false;',
-    },
-  ],
+  edits: [{ file: 'src/core/placement/placement.ts', find: 'decideOptionalMove(inputs, node);', replace: 'null;' }],
 };
 
 function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {

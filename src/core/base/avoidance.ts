@@ -23,7 +23,13 @@ export function isHeld(hold: Hold | undefined, now: Ms): boolean {
 
 /** The bans, which keep a package off a node unless it would otherwise stay down. */
 export type BanCause = 'program-failed' | 'was-unreachable' | 'start-failed-before';
-type MoveLimitCause = 'no-failback' | 'moves-max' | 'failover-delayed' | 'failover-limit' | 'move-did-not-help';
+type MoveLimitCause =
+  | 'no-failback'
+  | 'moves-max'
+  | 'failover-delayed'
+  | 'failover-limit'
+  | 'move-did-not-help'
+  | 'move-backs-off';
 type NodeCause = 'loses-lease' | 'net-lossy' | 'net-recently-lossy';
 type NicCause = 'flapping' | 'nic-lossy' | 'nic-recently-lossy' | 'switch-failed';
 

@@ -53,6 +53,7 @@ import { recordMulticast } from './quality/delivery.js';
 import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
 import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
+import { readGatewayReply } from './quality/steadiness.js';
 import { logPortChanges } from './interfaces/lag-port.js';
 import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
 import { applyLinkObservation, applyCarrierPoll } from './interfaces/link.js';
@@ -318,6 +319,7 @@ function handleFrame(context: HealthContext, input: FrameInput): void {
   const nic = state.nics[input.nic];
   if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
   if (readEtherType(bytes) !== ETHERTYPE_POLL) {
+    readGatewayReply(context, nic, bytes);
     if (!hasAny(nic.targets)) return;
     const target = readTargetReply(context, nic, bytes);
     if (target !== null) handleTargetReply(context, nic, target, 'probe');

@@ -102,6 +102,7 @@ export function applyConfig(env: NodeEnvironment, state: PackagesState, before: 
     state.moves,
     state.failovers ?? {},
     state.probeFailovers ?? {},
+    state.optionalMoves ?? {},
     state.seen,
     prerequisiteReports,
     ...ofListeners,

@@ -38,7 +38,7 @@ import { assumedPriority, fullPriority, knownPriority } from './candidates/prior
 import { moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './policies/voluntary-moves.js';
 import { decidePackageMoveOffNode } from './policies/leaving.js';
 import { findLock } from './candidates/locks.js';
-import { moveOffLossyLink } from './policies/lossy-link.js';
+import { decideOptionalMove } from './policies/optional-moves.js';
 import { moveIfRouteIsMissing } from './policies/missing-route.js';
 import { maxMoveDelayFromProgramsMs } from './programs.js';
 import { mayRelay, nextPlacementDuringRelay } from './planned-moves/relayed-move.js';
@@ -278,7 +278,7 @@ function decidePlaced(inputs: PackagePlacementInputs, node: string): PlacementVe
     moveIfRouteIsMissing(inputs, node) ??
     leaveUnstableLease(inputs, node) ??
     moveIfUnreachable(inputs, node) ??
-    moveOffLossyLink(inputs, node);
+    decideOptionalMove(inputs, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run')
     return moveIfBlockingOtherPackage(inputs, node) ?? moveToPreferredNode(inputs, node, stay);

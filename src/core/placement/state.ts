@@ -173,6 +173,7 @@ export interface PackagesState {
   /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
   failovers?: Record<string, { count: number; resets: number; at: Ms }>;
   probeFailovers?: Record<string, { count: number; resets: number; at: Ms }>;
+  optionalMoves?: Record<string, { count: number; resets: number; at: Ms }>;
   /** The hold on each `package@node` on which a start failed. After its end, an entry still prevents a failback. */
   failed: Record<string, Hold>;
   /** Whether the last evaluation found a placement that should change. */
@@ -293,7 +294,7 @@ export interface ClusterSnapshot {
   needsManualFencing?: (name: string, node: string) => boolean;
   memory: Pick<
     PackagesState,
-    'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'probeFailovers' | 'prerequisites'
+    'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'probeFailovers' | 'optionalMoves' | 'prerequisites'
   > &
     Partial<Pick<PackagesState, 'tasks'>>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */

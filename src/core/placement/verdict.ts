@@ -18,6 +18,8 @@ export type PlacementVerdict = {
   alarm?: PlacementAlarm;
   delay?: Reason;
   failback?: PendingFailback;
+  /** Set if the move counts toward the back-off of optional moves. */
+  isOptional?: true;
   /** Set while the first placement waits for a preferred node. */
   awaitsPreferred?: true;
 } & (

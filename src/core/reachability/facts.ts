@@ -1,17 +1,16 @@
 /** Follows a package's reachability across its moves, for the placement stage. */
-import { isHeld, nextHold } from '../base/avoidance.js';
+import { isHeld } from '../base/avoidance.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons, type MembershipState } from '../membership/member.js';
 import { isUndecided, type JudgedProbe } from './finding.js';
 import { isDerived, type ProbedPackage } from './plan.js';
-import { portKey, type PortState } from './port-state.js';
+import { isListenerMissing, portKey, type PortState } from './port-state.js';
 import type { ReachabilityContext, ReachabilityFacts } from './state.js';
+import { avoidNode } from './trial.js';
 
 /** A command does not wait longer than this for a first attempt, which the rate limits delay in a large cluster. */
 const FIRST_ATTEMPT_WAIT_MS: Ms = 2000;
-/** The avoidance of a node doubles up to this many `movesWindow`s, because each failback to it interrupts the service. */
-const LONGEST_WINDOWS = 128;
 /** Bounds the list for a package that keeps moving for other causes during one outage. */
 const FAILED_NODES_KEPT = 8;
 
@@ -20,6 +19,8 @@ export const NO_FACTS: ReachabilityFacts = {
   lostPorts: [],
   missingListeners: {},
   servedOn: null,
+  trialFrom: null,
+  lackingFailedListener: [],
   isVerifying: false,
   failedOn: [],
   isAnswering: false,
@@ -44,7 +45,7 @@ function failsByItself({ probe, result }: JudgedProbe): boolean {
 }
 
 export function nextFacts(
-  { state, membership, now }: ReachabilityContext,
+  { env, state, membership, now }: ReachabilityContext,
   { pkg, probes }: ProbedPackage,
   judged: readonly JudgedProbe[],
 ): ReachabilityFacts {
@@ -83,7 +84,8 @@ export function nextFacts(
     if (known.finding.state === 'reachable' && isVerified) {
       // A fault that followed the package to this node says nothing against the other nodes.
       for (const node of failedOn.includes(servedOn) ? [] : new Set(failedOn))
-        known.holds[node] = nextHold(known.holds[node], now, pkg.movesWindowMs, LONGEST_WINDOWS * pkg.movesWindowMs);
+        if (node !== known.trial.undoneOn) avoidNode(known, pkg, node, now);
+      known.trial.undoneOn = null;
       delete known.holds[servedOn];
       clients.failedPorts = [];
       failedOn = [];
@@ -106,11 +108,15 @@ export function nextFacts(
       ? probes.some(({ index }) => state.probes[index]!.isVerified) || clients.summary.hasServed
       : arePortsOpen || judged.some(isAwaited);
   const avoided = pkg.nodes.filter((node) => isHeld(known.holds[node], now));
+  const lacksListener = (node: string): boolean =>
+    node !== failingOn && ports.some((port) => port.hadListener && isListenerMissing(port, node, env.self.name));
   return {
     failingOn,
     lostPorts: lost,
     missingListeners,
     servedOn,
+    trialFrom: known.trial.from,
+    lackingFailedListener: isAnswering ? pkg.nodes.filter(lacksListener) : [],
     isVerifying,
     failedOn,
     isAnswering,

@@ -223,6 +223,10 @@ export function notePort({ ports }: PackageClients, port: ServicePort, now: Ms):
   return (ports[portKey(port)] = newPort(port, 'observed', now));
 }
 
+export function isListenerMissing({ isListening, told }: PortState, node: string, self: string): boolean {
+  return node === self ? isListening === false : told[node]?.isListenerKnown === true && !told[node].isListening;
+}
+
 /** A UDP service may be one-way, and the port of a check may be a mere health port, until it has answered a client. */
 export function isDecisive({ pkg }: ProbedPackage, { origin, protocol, isProven }: PortState): boolean {
   if (origin === 'configured') return protocol === 'tcp' || isProven;

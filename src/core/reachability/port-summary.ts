@@ -4,7 +4,7 @@ import type { PortEvidence, PortStatus } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
 import { affectsPackage, answeringAddresses, trackRetirement } from './answering.js';
 import type { ProbedPackage } from './plan.js';
-import { emptySummary, isDecisive, servicePortOf } from './port-state.js';
+import { emptySummary, isDecisive, isListenerMissing, servicePortOf } from './port-state.js';
 import type { PackageClients, PortState, PortSummary } from './port-state.js';
 import { COMPARISON_MS, type ReachabilityContext } from './state.js';
 
@@ -78,11 +78,9 @@ function compareWithLastNode(
   const { active, changedAt } = state.packages[pkg.name]!;
   const { node } = active!;
   if (expected === null) return;
-  for (const other of expected.hasListener ? pkg.nodes : []) {
-    const told = port.told[other];
-    const isMissing = other === env.self.name ? port.isListening === false : told?.isListenerKnown && !told.isListening;
-    if (other !== node && isMissing) (summary.missingListeners[other] ??= []).push(servicePortOf(port));
-  }
+  for (const other of expected.hasListener ? pkg.nodes : [])
+    if (other !== node && isListenerMissing(port, other, env.self.name))
+      (summary.missingListeners[other] ??= []).push(servicePortOf(port));
   const elapsedMs = now - changedAt;
   if (expected.node === node || elapsedMs >= COMPARISON_MS || (view?.isServed && !view.isSuspect)) return;
   const isReporting = node === env.self.name || membership.peers[node]?.abilities.observesPorts === true;

@@ -4,15 +4,19 @@ import type { Ms } from '../input.js';
 import type { PortFault } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
 import { isBusy, isClientExpected, RELAY_ECHO_MS, WINDOW_MS } from './client-counts.js';
-import { pingsOf, type ProbedPackage } from './plan.js';
+import { checksOf, pingsOf, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
 import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
 import type { ReachabilityContext } from './state.js';
+import { isExpectedInTrial } from './trial.js';
 
 /** Attempts must go unanswered in this many readings and for this long, which a scan or a short restart does not cause. */
 const LASTING = { readings: 3, ms: 2900 };
 /** The time for which a listener may be missing while no client tries. */
 export const LISTENER_WAIT_MS: Ms = 10_000;
+
+/** During a trial, an observer has this long to refute a failure. The only one is often the node whose link has failed. */
+const TRIAL_OBSERVER_WAIT_MS: Ms = 1000;
 
 /** The time for which an answer to a relayed client shows that the port is busy. */
 const RELAYED_ANSWER_MS: Ms = 3000;
@@ -130,6 +134,13 @@ function lacksListener({ isListening, hadListener, isProven, counts }: PortState
   return isListening === false && (hadListener || (!isProven && counts.servedAt === NEVER));
 }
 
+/** A UDP server may ignore the sessions of the old node, so only one that a check tests must answer during a trial. */
+function failsTrial({ state, now }: ReachabilityContext, probed: ProbedPackage, port: PortState): boolean {
+  const mustAnswer = port.protocol === 'tcp' || checksOf(probed, port).length > 0;
+  const isOverdue = now - port.counts.starved!.since >= LASTING.ms + TRIAL_OBSERVER_WAIT_MS;
+  return mustAnswer && isOverdue && isExpectedInTrial(state.packages[probed.pkg.name]!, port);
+}
+
 function judgeStarved(
   context: ReachabilityContext,
   probed: ProbedPackage,
@@ -140,6 +151,8 @@ function judgeStarved(
   const observed = observersResult(context, probed, port);
   const hasWitness = port.hasBaseline && !port.excludesObservers;
   const isConfirmed = observed === 'fails' && (hasWitness || isPingFailing);
+  if (observed !== 'passes' && !lacksListener(port) && failsTrial(context, probed, port))
+    return { verdict: 'failing', fault: counts.unreplied === null ? 'replies-lost' : 'no-reply' };
   if (!isLasting(counts.unreplied)) {
     // Replies that complete no handshake are also what a SYN flood causes.
     if (observed === 'pending') return OPEN;

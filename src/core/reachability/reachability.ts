@@ -30,7 +30,8 @@ import { handlePortCheckResult, judgePortsIfDue } from './ports.js';
 import { publishResults, readReports } from './reports.js';
 import { handlePingReply, RETRY_MS, sendDuePings } from './return-path.js';
 import { pingSilentNodes, recordReplyOfSilentNode } from './silent-node.js';
-import type { PackageReachability, ReachabilityContext, ReachabilityState } from './state.js';
+import { noTrial, type PackageReachability, type ReachabilityContext, type ReachabilityState } from './state.js';
+import { trackTrial } from './trial.js';
 
 export type { ReachabilityState } from './state.js';
 
@@ -53,6 +54,7 @@ export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): Re
     forwardedUntil: NEVER,
     finding: { ...finding, text: wording.reachability(finding) },
     facts: NO_FACTS,
+    trial: noTrial(),
     clients: initialClients(pkg, now),
     warnings: { probe: null, ports: [] },
     holds: {},
@@ -194,6 +196,7 @@ function runRound(context: ReachabilityContext): void {
 function conclude(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
   const known = state.packages[probed.pkg.name]!;
+  trackTrial(context, probed.pkg);
   judgePortsIfDue(context, probed);
   weighDerivedProbes(context, probed);
   const judged = judgeProbes(context, probed);

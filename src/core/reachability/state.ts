@@ -86,6 +86,10 @@ export interface ReachabilityFacts {
   missingListeners: Record<string, ServicePort[]>;
   /** The last node on which the probes completed without a failure, unless they have failed there since. */
   servedOn: string | null;
+  /** The node that an optional move has left, while the new node is on trial. */
+  trialFrom: string | null;
+  /** For a port that fails although others answer, the standby nodes that are known to lack its listener. */
+  lackingFailedListener: string[];
   /** Whether a result under the current placement is expected soon. */
   isVerifying: boolean;
   /** The nodes on which the package has been unreachable in the present outage, in order. */
@@ -98,6 +102,20 @@ export interface ReachabilityFacts {
   avoided: string[];
 }
 
+/** What `trial.ts` remembers of a package's moves. */
+export interface Trial {
+  /** The node that an optional move has left, while the new node is on trial. */
+  from: string | null;
+  /** The node of the last placement that was seen. */
+  placedOn: string | null;
+  /** Whether other ports answered during the latest failure. */
+  wasAnswering: boolean;
+  /** The node that has failed its trial in the present outage, and is avoided already. */
+  undoneOn: string | null;
+}
+
+export const noTrial = (): Trial => ({ from: null, placedOn: null, wasAnswering: false, undoneOn: null });
+
 export interface PackageReachability {
   active: ActivePlacement | null;
   /** The time at which `active` last changed. */
@@ -106,6 +124,7 @@ export interface PackageReachability {
   forwardedUntil: Ms;
   finding: ReachabilityStatus;
   facts: ReachabilityFacts;
+  trial: Trial;
   clients: PackageClients;
   /** The facts of the alarms `probe-overruled` and `port-unanswered`. */
   warnings: { probe: ProbeEvidence | null; ports: PortEvidence[] };

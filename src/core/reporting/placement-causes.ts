@@ -26,6 +26,8 @@ export interface CauseTraits {
   isRelayed?: true;
   /** The move is undone if clients cannot reach the package afterwards. */
   isReversible?: true;
+  /** The move leaves a node that serves some clients, always or only if a port answers, so it is followed by a trial. */
+  optional?: 'always' | 'if-answering';
   /** The move waits for subscribed programs, which are warned with this order. */
   order?: MoveOrder;
   /** A package that does not run for this cause is kept from running by an operator. */
@@ -52,9 +54,17 @@ export const PLACEMENT_CAUSES = {
   'node-removed': { kind: 'planned', isMove: true, isCommand: true },
   'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop' },
   'node-left': { kind: 'planned', isMove: true, damping: 'limit' },
-  failback: { kind: 'planned', isMove: true, damping: 'count', isRelayed: true, isReversible: true, order: 'failback' },
+  failback: {
+    kind: 'planned',
+    isMove: true,
+    damping: 'count',
+    isRelayed: true,
+    isReversible: true,
+    optional: 'always',
+    order: 'failback',
+  },
   /** The package's node loses frames on a client network, and another node does not. */
-  'lossy-link': { kind: 'planned', isMove: true, isRelayed: true, isReversible: true },
+  'lossy-link': { kind: 'planned', isMove: true, isRelayed: true, isReversible: true, optional: 'always' },
   /** An operator has locked the package or its node. */
   locked: { kind: 'planned', isMove: true, isHeld: true },
 
@@ -78,7 +88,7 @@ export const PLACEMENT_CAUSES = {
   'program-failed': { kind: 'failure', isMove: true, damping: 'service' },
   'not-started': { kind: 'failure', isMove: true, damping: 'service' },
   /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
-  'probe-failed': { kind: 'failure', isMove: true, damping: 'service' },
+  'probe-failed': { kind: 'failure', isMove: true, damping: 'service', optional: 'if-answering' },
   'moved-back': { kind: 'failure', isMove: true },
 
   'first-placement': { kind: 'planned', isMove: false },

@@ -66,6 +66,7 @@ export type Reason =
   // Limits on moves. `limit` is `stopAfterMoves`, if the package has reached it.
   | Coded<'moves-max' | 'failover-limit', { limit: number }>
   | Coded<'failover-delayed', { package: string; to: string; seconds: number; attempts: number; limit?: number }>
+  | Coded<'move-backs-off', { package: string; to: string; seconds: number }>
   | Coded<'would-move-back', { package: string; lead: Outranked }>
   // A reason that is known only as text, from the cluster state or from a released daemon.
   | Coded<'quoted', { text: string; node?: string }>;

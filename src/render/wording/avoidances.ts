@@ -10,6 +10,7 @@ const PHRASES: Record<Avoidance['cause'], (avoidance: Avoidance) => string> = {
   'failover-delayed': (it) => `another failover of ${it.package}, during the back-off`,
   'failover-limit': (it) => `another failover of ${it.package}, which has reached stopAfterMoves`,
   'move-did-not-help': (it) => `another move of ${it.package}, because the last one did not help its clients`,
+  'move-backs-off': (it) => `another optional move or failback of ${it.package}, during the back-off`,
   'loses-lease': (it) => `node ${it.node}, which keeps losing its lease`,
   'net-lossy': (it) => `node ${it.node}, which loses frames on network ${it.net}`,
   'net-recently-lossy': (it) => `node ${it.node}, which has recently lost frames on network ${it.net}`,

@@ -147,6 +147,7 @@ const STATEMENTS: Sentences = {
     const cause = limit === undefined ? delayed : describeReason({ code: 'failover-limit', limit });
     return `${cause}. The next attempt, on ${to}, is in ${seconds} s`;
   },
+  'move-backs-off': ({ to, seconds }) => `the package has moved recently, so it may move to ${to} only in ${seconds} s`,
   'would-move-back': ({ package: name, lead }) => `${describeReason(lead)}, so ${name} would leave ${lead.node} again`,
   quoted: ({ text }) => text,
 };
@@ -181,6 +182,7 @@ const ADVICE: Partial<Sentences<Advice | undefined>> = {
   'was-unreachable': onPackage('Once that is fixed, run', 'reset-failed'),
   'program-failed-everywhere': onPackage('Fix the program, then run', 'enable'),
   'failover-delayed': onPackage('To retry now, run', 'reset-failed'),
+  'move-backs-off': onPackage('To allow that now, run', 'reset-failed'),
   'would-move-back': onPackage('To move it anyway, first turn off automatic moves with', 'disable'),
   'member-blocked': ({ blocker }) => adviceFor(blocker),
 };

@@ -8,6 +8,7 @@ import type { CheckFailure, Input, ProgramRun } from '../../core/input.js';
 import { findStandbyFaults } from '../../core/health/interfaces/readiness.js';
 import { NO_FACTS } from '../../core/reachability/facts.js';
 import { emptySummary, newPort } from '../../core/reachability/port-state.js';
+import { noTrial } from '../../core/reachability/state.js';
 import type { Hold } from '../../core/base/avoidance.js';
 import { FIRST_HOLD_FRACTION } from '../../core/health/interfaces/flap.js';
 import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
@@ -36,6 +37,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };
+    known.trial ??= noTrial();
     if (known.clients === undefined) continue;
     for (const port of Object.values(known.clients.ports))
       fillMissing(port, newPort(port, port.origin, port.usedAt), 1);

@@ -23,7 +23,7 @@ import type { NetState, NicState } from './nic-state.js';
 const PAUSE_AFTER_ANSWER_MS: Ms = 3000;
 
 /** Returns whether the NIC has a link, but receives neither poll frames nor replies from a ping target. */
-function isAlone({ env, now }: HealthContextWithoutActions, nic: NicState): boolean {
+export function isAlone({ env, now }: HealthContextWithoutActions, nic: NicState): boolean {
   const missesPolls = now - nic.heardAnyAt >= env.cluster.timing.pollMs + pollGraceMs(env);
   return missesPolls && nic.link === 'up' && !hasAnsweringPingTarget(env, nic, now);
 }

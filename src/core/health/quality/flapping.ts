@@ -1,14 +1,14 @@
 /**
  * Treats a link as lossy if it keeps going down, each time too briefly for a failover. The probes cannot measure that loss,
  * because none is sent without a carrier, so the node adds up its outages. Another node is cleaner only if it reports that
- * it has worked since before those outages, and if the probes between the outages have passed in both directions.
+ * it has worked since before those outages (`steadiness.ts`), and if the probes between the outages have passed in both directions.
  */
 import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
-import { NEVER, nodeOf, type HealthContextWithoutActions } from '../state.js';
-import { netQualityOf, nicQualityOf } from './access.js';
+import { nodeOf, type HealthContextWithoutActions } from '../state.js';
+import { netQualityOf } from './access.js';
 import { limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
 import { extendTest, startTest } from './rate.js';
@@ -20,7 +20,7 @@ interface Threshold {
   costMs: Ms;
 }
 
-const WINDOW_MS: Ms = 30_000;
+export const FLAPPING_WINDOW_MS: Ms = 30_000;
 /** The other nodes are measured from the first threshold on, so that the result is ready at the second. */
 const SUSPECTED: Threshold = { outages: 2, costMs: 500 };
 const FLAPPING: Threshold = { outages: 3, costMs: 2000 };
@@ -30,8 +30,6 @@ const OUTAGE_COST_MAX_MS: Ms = 1000;
 const QUIET_MIN_MS: Ms = 5000;
 /** A destination is not measured before this many probes have been sent in each direction. */
 const PROBES_MIN = 100;
-/** A NIC is interrupted if each of its ping targets leaves this many requests in a row unanswered. */
-const TARGET_MISSES = 2;
 
 /** Records the start or the end of an outage. It must be called whenever the verdict of one of the network's NICs changes. */
 export function trackOutages({ state, now }: HealthContextWithoutActions, net: NetState): void {
@@ -70,7 +68,7 @@ function hasEnded(outages: readonly Outage[], now: Ms): boolean {
 export function reviewOutages(context: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
   const { env, now } = context;
   const flapping = quality.flapping!;
-  const outages = flapping.outages.filter(({ until }) => now - (until ?? now) < WINDOW_MS);
+  const outages = flapping.outages.filter(({ until }) => now - (until ?? now) < FLAPPING_WINDOW_MS);
   if (outages.length === 0) return void delete quality.flapping;
   flapping.outages = outages;
   flapping.isProven ||= reaches(FLAPPING, outages, now);
@@ -82,7 +80,7 @@ export function reviewOutages(context: HealthContextWithoutActions, net: NetStat
   quality.wanted.watch = Math.max(quality.wanted.watch, now + paceOf(env.cluster).sampleMs);
   // Only a node with packages needs a destination. If it finds none at first, its tests become rarer.
   if (latestPackageStart(context) === null) return;
-  const isNew = now - flapping.suspectedAt < WINDOW_MS / 2;
+  const isNew = now - flapping.suspectedAt < FLAPPING_WINDOW_MS / 2;
   startTest(context, net.name, isNew);
   if (isNew) extendTest(context, quality);
 }
@@ -131,21 +129,4 @@ function wasCleanThroughout(
     const lost = after[way].lost - (before?.[way].lost ?? 0);
     return sent >= PROBES_MIN && lossRatio({ sent, lost }) < limitsOf(env, net.name).lossRatio;
   });
-}
-
-/** A NIC that keeps its carrier behind a flapping switch notices the outages only by the silence of its ping targets. */
-export function recordLostTargets(context: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
-  const { state, now } = context;
-  for (const name of net.nics) {
-    const live = Object.values(state.nics[name]!.targets).filter(({ contact }) => now - contact.answeredAt < WINDOW_MS);
-    if (live.length > 0 && live.every(({ contact }) => contact.missed >= TARGET_MISSES))
-      nicQualityOf(quality, name).targetsLostAt = now;
-  }
-}
-
-/** Returns for how long a local NIC has worked without an interruption. */
-export function steadyTimeMs({ state, now }: HealthContextWithoutActions, nic: NicState): Ms {
-  if (nic.verdict.health === 'down') return 0;
-  const targetsLostAt = state.quality?.nets[nic.net]?.nics[nic.nic]?.targetsLostAt ?? NEVER;
-  return now - Math.max(state.startedAt, nic.waitingSince, targetsLostAt);
 }

@@ -19,7 +19,7 @@ import { updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
 import { logDeadParts } from './dead-parts.js';
 import { explainTable } from './faults.js';
-import { recordLostTargets, reviewOutages } from './flapping.js';
+import { reviewOutages } from './flapping.js';
 import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
 import { buildLossMatrix } from './matrix.js';
@@ -29,6 +29,7 @@ import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
 import { sendProbeRound } from './sender.js';
 import type { NetQuality } from './state.js';
+import { watchWitnesses } from './steadiness.js';
 import { buildPathTable, describeTable } from './table.js';
 import { isUnderTest } from './witness.js';
 
@@ -45,7 +46,7 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   const { testing } = qualityOf(state);
   const { idleMs, testMs, sampleMs } = paceOf(env.cluster);
   const { dueAt } = state;
-  if (net.polling === 'full') recordLostTargets(context, net, quality);
+  if (net.polling === 'full' || now < quality.asked.test) watchWitnesses(context, net, quality);
   if (quality.flapping) {
     reviewOutages(context, net, quality);
     updateOwnLossyNet(context, net, quality);

@@ -15,13 +15,13 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { heartbeatPathKey } from '../heartbeats/path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
-import { steadyTimeMs } from './flapping.js';
 import { loadLevels } from './load.js';
 import { digestTag, limitsOf, witnessTallies } from './matrix.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';
 import { measurePath } from './reception.js';
 import type { NicQuality, Pair } from './state.js';
+import { steadyTimeMs } from './steadiness.js';
 
 /** The largest MTU for which the drivers can send and receive frames. */
 const MTU_MAX = 9216;

@@ -70,8 +70,12 @@ export interface NicQuality {
   lossySince: Record<string, Ms>;
   /** When such a path was last lossy without another NIC being to blame. */
   ownLossAt?: Ms;
-  /** When its ping targets were last silent after they had answered. */
+  /** When its ping targets, or the gateway, were last silent after they had answered. */
   targetsLostAt?: Ms;
+  /** The start of the latest time in which it had neither polls nor a ping target. */
+  aloneSince?: Ms;
+  /** The default gateway, which stands in for a ping target during a peer's test. */
+  gateway?: { address: string; answeredAt: Ms; missed: number };
   blame: Partial<Record<Direction, Blame>>;
   /** When each finding that still awaits its confirmation was first made. */
   suspectedAt: Partial<Record<Direction | 'detour', Ms>>;

@@ -32,7 +32,7 @@ interface DefaultRoute {
 /** Each combination of an address family and a routing table has its own default routes. */
 const routeKey = (family: 4 | 6, table: number): string => `${family} ${table}`;
 
-const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
+export const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
   routes.filter(isDefault).map(({ family, table, gateway, nextHops, protocol }) => {
     const ownHop = nextHops?.find((hop) => hop.nic === nic);
     return {

@@ -69,7 +69,8 @@ export function readTargetReply(
   return isAnswer ? claim.address : null;
 }
 
-function readClaim(
+/** Returns the address that an ARP frame or a neighbor advertisement claims for its sender. */
+export function readClaim(
   etherType: number,
   payload: Uint8Array,
 ): { address: string; mac: string | undefined; isReply: boolean } | null {

@@ -123,6 +123,8 @@ export interface PackageOverride {
   failovers?: RecentFailoverSeries | undefined;
   /** The same for the moves of an unreachable package. They are counted apart, so that they delay no other failover. */
   probeFailovers?: RecentFailoverSeries | undefined;
+  /** The same for optional moves and failbacks, which delay only each other. */
+  optionalMoves?: RecentFailoverSeries | undefined;
   /**
    * How often an operator has cleared the package's failures. When the number changes, a node on which the package had
    * failed accepts it again.

@@ -83,7 +83,9 @@ function findLoss(
   byOperator: boolean,
 ): Reason | null {
   const nets = lossyNetsOf(snapshot, candidate, node);
-  if (nets.length === 0) return null;
+  const facts = snapshot.reachability?.[candidate.name]?.facts;
+  // A lossy link serves more clients than a node that answers none.
+  if (nets.length === 0 || (facts?.failingOn === from && !facts.isAnswering)) return null;
   const isSourceLossy = lossyNetsOf(snapshot, candidate, from).some(({ isLossy }) => isLossy);
   const lossy = nets.find(({ isLossy, isFlapping }) => isLossy && !(byOperator && isFlapping));
   if (lossy) return byOperator && isSourceLossy ? null : { code: 'net-lossy', node, net: lossy.net };

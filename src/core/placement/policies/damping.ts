@@ -29,7 +29,11 @@ const STABLE_MS: Ms = 60_000;
  */
 const ALARM_AFTER_MS: Ms = 1000;
 
-const SERIES = ['failovers', 'probeFailovers'] as const;
+/** An optional move can wait much longer than a failover, because some clients are served in the meantime. */
+const OPTIONAL_BACK_OFF = { firstMs: 5000, maxMs: 300_000 };
+
+const FAILOVER_SERIES = ['failovers', 'probeFailovers'] as const;
+const SERIES = [...FAILOVER_SERIES, 'optionalMoves'] as const;
 type Series = (typeof SERIES)[number];
 
 const seriesOf = (cause: PlacementCause): Series => (cause === 'probe-failed' ? 'probeFailovers' : 'failovers');
@@ -79,7 +83,7 @@ function failoversTowardLimit(
   candidate: Package,
   cause: PlacementCause,
 ): { count: number; agoMs: Ms } {
-  const recent = SERIES.filter((series) => series === 'failovers' || series === seriesOf(cause)).flatMap(
+  const recent = FAILOVER_SERIES.filter((series) => series === 'failovers' || series === seriesOf(cause)).flatMap(
     (series) => recentFailovers(snapshot, orders, candidate, series) ?? [],
   );
   return {
@@ -118,6 +122,18 @@ export function failoverWait(
   return leftMs > 0 ? { cause: 'failover-delayed', leftMs, times: recent.count } : null;
 }
 
+/** Returns for how long the package's next optional move has to wait, or null if it may happen now. */
+export function optionalMoveWait(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  candidate: Package,
+): { leftMs: Ms; times: number } | null {
+  const recent = recentFailovers(snapshot, orders, candidate, 'optionalMoves');
+  if (recent === null) return null;
+  const leftMs = Math.min(recent.backOffMs, candidate.movesWindowMs) - recent.agoMs;
+  return leftMs > 0 ? { leftMs, times: recent.count } : null;
+}
+
 /** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
 export function explainFailoverDelay(
   { snapshot, orders, candidate }: Omit<PackagePlacementInputs, 'allowed'>,
@@ -152,10 +168,14 @@ export function withUpdatedFailoverCounts(
     const { name } = candidate;
     const cause = change[name]?.state === 'run' ? verdicts[name]!.cause : null;
     const isAttempt = cause === 'program-failed' || change[name]?.node !== snapshot.document.placements[name]?.node;
+    // An optional move counts with its first change, which is the stop of a package that cannot be prepared.
+    const beginsOptionalMove =
+      name in change && verdicts[name]!.isOptional === true && snapshot.document.placements[name]?.state === 'run';
     for (const series of SERIES) {
       const recent = cause === 'operator' ? null : recentFailovers(snapshot, orders, candidate, series);
       const isCounted = cause !== null && isAttempt && seriesOf(cause) === series;
-      const counted = isCounted ? nextFailovers(candidate, cause, recent) : null;
+      let counted = isCounted ? nextFailovers(candidate, cause, recent) : null;
+      if (series === 'optionalMoves' && beginsOptionalMove) counted = nextOptionalMoves(recent);
       if (counted !== null) orders = withPackageOverride(orders, name, { [series]: counted });
       else if (recent !== null) snapshot.wakeAt(snapshot.now + Math.max(1, candidate.movesWindowMs - recent.agoMs));
       else if (orders.packages[name]?.[series]) orders = withPackageOverride(orders, name, { [series]: undefined });
@@ -177,6 +197,13 @@ function nextFailovers(
   const isRepeated = recent?.kind === kind && recent.agoMs < recent.backOffMs + STABLE_MS;
   const backOffMs = nextBackOffMs(isRepeated ? recent.backOffMs : 0, BACK_OFF_FIRST_MS, FAILOVER_BACKOFF_MAX_MS);
   return { count, kind, backOffMs };
+}
+
+function nextOptionalMoves(recent: ReturnType<typeof recentFailovers>): RecentFailoverSeries {
+  const { firstMs, maxMs } = OPTIONAL_BACK_OFF;
+  const isRepeated = recent !== null && recent.agoMs < recent.backOffMs + STABLE_MS;
+  const backOffMs = nextBackOffMs(isRepeated ? recent.backOffMs : 0, firstMs, maxMs);
+  return { count: (recent?.count ?? 0) + 1, kind: 'service', backOffMs };
 }
 
 /**

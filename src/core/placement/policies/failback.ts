@@ -12,7 +12,7 @@ import { findBlocker } from '../candidates/eligibility.js';
 import * as group from '../candidates/group.js';
 import { priorityLead, isMoreDegraded, outrankingNodes, packagePrioritiesStatus } from '../candidates/priorities.js';
 import type { ClusterSnapshot } from '../state.js';
-import { findUnresolvedFailure } from './unreachable.js';
+import { whyOptionalMoveIsRefused } from './optional-moves.js';
 import {
   canMoveAutomatically,
   movedTooOften,
@@ -42,12 +42,12 @@ export function moveToPreferredNode(
   const pending = outranking.filter((it) => canTakeOver(inputs, it, node)).map((it) => pendingFailback(inputs, it));
   const due = pending.find(({ isDue }) => isDue);
   if (due === undefined) return pending[0] === undefined ? stay : { ...stay, failback: pending[0] };
-  const suspended = whyFailbackIsSuspended(inputs) ?? findUnresolvedFailure(snapshot, candidate, due.node);
+  const suspended = whyFailbackIsSuspended(inputs) ?? whyOptionalMoveIsRefused(inputs, 'failback', due.node);
   if (suspended !== null) return { ...stay, failback: { ...due, suspended } };
   const why: Reason = candidate.nodePriorities
     ? priorityLead(snapshot, candidate, due.node, node)
     : { code: 'preferred-node-healthy', node: due.node };
-  return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due };
+  return { to: 'node', node: due.node, cause: 'failback', why: [why], failback: due, isOptional: true };
 }
 
 /** A node on which the package was unreachable is still better than one on which its service is down. */

@@ -1,30 +1,24 @@
-/** Moves a package away from a node whose link to the clients loses frames, if another node is measured to be clean. */
-import { chooseBestNode } from '../candidates/choice.js';
+/** Proposes an optional move away from a node whose link to the clients loses frames, to the nodes that it has measured to be clean. */
+import type { Package } from '../../../config/cluster.js';
 import { lossyNetsOf } from '../candidates/eligibility.js';
-import { dependencyGroup, groupHasManualStartPackage, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
+import type { ClusterSnapshot } from '../state.js';
+import type { Proposal } from './optional-moves.js';
 import { mayMoveOnSuspicion } from './unreachable.js';
-import { canMoveAutomatically, type PackagePlacementInputs, type PlacementVerdict } from '../verdict.js';
 
-/** The move is a planned one. It counts toward no limit on failovers, because it must never keep a package down later. */
-export function moveOffLossyLink(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, candidate, allowed } = inputs;
-  if (snapshot.nodes[node]?.lossyNets === undefined || candidate.dependsOn.length > 0) return null;
-  const group = dependencyGroup(snapshot.packages, candidate);
-  const lossy = group
-    .filter((member) => mayMoveOnSuspicion(member, group))
-    .flatMap((member) => lossyNetsOf(snapshot, member, node).filter(({ isLossy }) => isLossy));
-  if (lossy.length === 0 || !canMoveAutomatically(inputs) || groupHasManualStartPackage(snapshot, orders, candidate))
-    return null;
-  const cleaner = allowed.filter(
-    (other) =>
-      lossy.every((net) => net.cleaner.includes(other)) && whyRunningGroupCannotMoveToNode(inputs, other) === null,
-  );
-  const { node: to } = chooseBestNode(inputs, cleaner);
-  if (to === null) return null;
+export function proposeLeavingLossyLink(
+  snapshot: ClusterSnapshot,
+  member: Package,
+  group: readonly Package[],
+  node: string,
+): Proposal | null {
+  const lossyNets = (pkg: Package): ReturnType<typeof lossyNetsOf> =>
+    lossyNetsOf(snapshot, pkg, node).filter(({ isLossy }) => isLossy);
+  const [first] = lossyNets(member);
+  if (first === undefined || !mayMoveOnSuspicion(member, group)) return null;
+  const lossy = group.filter((it) => mayMoveOnSuspicion(it, group)).flatMap(lossyNets);
   return {
-    to: 'node',
-    node: to,
     cause: 'lossy-link',
-    why: [{ code: 'net-lossy', node, net: lossy[0]!.net, cleaner: to }],
+    better: first.cleaner.filter((other) => lossy.every(({ cleaner }) => cleaner.includes(other))),
+    why: (to) => ({ code: 'net-lossy', node, net: first.net, cleaner: to }),
   };
 }

@@ -7,6 +7,7 @@ import type { Reason } from '../../reporting/reason.js';
 import { findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
 import { decidePackageMoveOffNode } from './leaving.js';
+import type { Proposal } from './optional-moves.js';
 import type { ClusterSnapshot } from '../state.js';
 import type { PackagePlacementInputs, PlacementVerdict } from '../verdict.js';
 
@@ -78,7 +79,11 @@ export function failedPlannedMove(snapshot: ClusterSnapshot, pkg: Package): { fr
 
 /** A move restarts programs and remounts storage, which is too high a price for an attempt, unless the file asks for it. */
 export function mayMoveOnSuspicion({ reachability }: Package, group: readonly Package[]): boolean {
-  return reachability?.failover ?? group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
+  return reachability?.failover ?? hasOnlyAddresses(group);
+}
+
+function hasOnlyAddresses(group: readonly Package[]): boolean {
+  return group.every(({ resources }) => resources.every(({ kind }) => kind === 'address'));
 }
 
 /** A move would also interrupt the clients that are being answered. */
@@ -101,12 +106,38 @@ export function hasStoppedMoving(snapshot: ClusterSnapshot, pkg: Package): boole
   );
 }
 
-/** Returns a reason if the group was unreachable on the node, and its clients have not been served since. */
-export function findUnresolvedFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
-  const failed = dependencyGroup(snapshot.packages, pkg).find(({ name }) =>
-    snapshot.reachability?.[name]?.facts.failedOn.includes(node),
-  );
-  return failed === undefined ? null : { code: 'was-unreachable', node, package: failed.name };
+/** Proposes an optional move for a port that fails while others answer. A package's programs bring their own listeners. */
+export function proposeLeavingFailedPort(
+  snapshot: ClusterSnapshot,
+  member: Package,
+  group: readonly Package[],
+  node: string,
+): Proposal | null {
+  const facts = snapshot.reachability?.[member.name]?.facts;
+  if (!facts?.isAnswering || !mayFailOver(snapshot, member, group) || hasFailureFollowed(snapshot, member)) return null;
+  const why = lastingFailure(snapshot, member, node);
+  if (why === null) return null;
+  const lacking = hasOnlyAddresses(group) ? facts.lackingFailedListener : [];
+  return { cause: 'probe-failed', better: member.nodes.filter((it) => !lacking.includes(it)), why: () => why };
+}
+
+/** Returns the old node and the reason if the clients of an optional move are worse off on the new node. */
+function failedTrial(snapshot: ClusterSnapshot, pkg: Package, node: string): { from: string; why: Reason } | null {
+  const facts = snapshot.reachability?.[pkg.name]?.facts;
+  if (facts?.trialFrom == null) return null;
+  const isAsBefore = facts.isAnswering && facts.failedOn.includes(facts.trialFrom);
+  const why = (isAsBefore ? null : lastingFailure(snapshot, pkg, node)) ?? lastingLossOfPorts(snapshot, pkg, node);
+  return why === null ? null : { from: facts.trialFrom, why };
+}
+
+/** The fault for which an optional move has left a node must not keep the package from returning there. */
+function inputsForUndo(inputs: PackagePlacementInputs, { name }: Package): PackagePlacementInputs {
+  const { snapshot } = inputs;
+  const from = snapshot.reachability?.[name]?.facts.trialFrom ?? null;
+  const source = from === null ? undefined : snapshot.nodes[from];
+  if (from === null || source === undefined) return inputs;
+  const nodes = { ...snapshot.nodes, [from]: { ...source, keepsLease: true, lossyNets: {} } };
+  return { ...inputs, snapshot: { ...snapshot, nodes } };
 }
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
@@ -122,9 +153,11 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
     if (reasons[0]?.cause === 'probe-failed') return failOver(inputs, node, { code: 'quoted', text: reasons[0].text });
   }
   for (const member of group) {
-    const failed = failedPlannedMove(snapshot, member);
-    const back = failed && moveBack(inputs, failed.from, failed.why);
+    const failed = failedPlannedMove(snapshot, member) ?? failedTrial(snapshot, member, node);
+    const back = failed && moveBack(inputsForUndo(inputs, member), failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
+    // While some clients are answered, the move is an optional one.
+    if (snapshot.reachability?.[member.name]?.facts.isAnswering) continue;
     if (!mayFailOver(snapshot, member, group) || hasFailureFollowed(snapshot, member)) continue;
     const why = lastingFailure(snapshot, member, node);
     if (why !== null) return failOver(inputs, node, why);

@@ -2,7 +2,7 @@
 import type { Package } from '../../../config/cluster.js';
 import { endOf, type Avoidance } from '../../base/avoidance.js';
 import { bansOf } from '../candidates/bans.js';
-import { failoverWait } from '../policies/damping.js';
+import { failoverWait, optionalMoveWait } from '../policies/damping.js';
 import type { ClusterSnapshot } from '../state.js';
 import { hasStoppedMoving } from '../policies/unreachable.js';
 import { movedTooOften } from '../verdict.js';
@@ -35,6 +35,13 @@ export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoi
     failoverWait(snapshot, document.orders, pkg, 'probe-failed');
   if (wait !== null)
     avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
+  const backOff = optionalMoveWait(snapshot, document.orders, pkg);
+  if (backOff !== null)
+    avoided.push({
+      cause: 'move-backs-off',
+      package: name,
+      ...endOf({ until: now + backOff.leftMs, times: backOff.times }, now),
+    });
   if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });
   if (pkg.failback !== 'automatic') return avoided;
   for (const node of pkg.nodes) {

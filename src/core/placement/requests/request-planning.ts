@@ -263,6 +263,7 @@ function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
   const cleared = {
     failovers: undefined,
     probeFailovers: undefined,
+    optionalMoves: undefined,
     ranTwice: undefined,
     resets: (orders.packages[name]?.resets ?? 0) + 1,
     ...(isDisabledByFailure(snapshot, name) && { enabled: true }),

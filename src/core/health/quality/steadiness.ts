@@ -1,0 +1,88 @@
+/**
+ * Determines for how long a local NIC is known to have worked, which a peer with a flapping link needs to know before it
+ * hands over its packages. A NIC that keeps its carrier cannot tell that peer's outages from those of a shared switch,
+ * unless a third party bears witness: a ping target, the default gateway, another host, or a further NIC of the cluster.
+ */
+import type { Ms } from '../../input.js';
+import { arpRequest } from '../../wire/arp.js';
+import { decodeEthernet } from '../../wire/ethernet.js';
+import { ipFamily } from '../../wire/ip.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
+import { isAlone } from '../interfaces/other-hosts.js';
+import { defaultRoutesOver } from '../routes/default-route.js';
+import { NEVER, nodeOf, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { buildTargetSolicitation, ownSenderAddress } from '../targets/target-frames.js';
+import { admitRequest } from '../targets/target-rate.js';
+import { readClaim } from '../targets/target.js';
+import { nicQualityOf } from './access.js';
+import { FLAPPING_WINDOW_MS } from './flapping.js';
+import type { NetQuality, NicQuality } from './state.js';
+
+/** A NIC is interrupted if each of its witnesses leaves this many requests in a row unanswered. */
+const MISSES = 2;
+
+const isRecent = (at: Ms | undefined, now: Ms): boolean => now - (at ?? NEVER) < FLAPPING_WINDOW_MS;
+
+function liveTargets({ targets }: NicState, now: Ms): NicState['targets'][string][] {
+  return Object.values(targets).filter(({ contact }) => isRecent(contact.answeredAt, now));
+}
+
+/** Notes the silence of the witnesses. It must be called with each poll during full polling, and during a peer's test. */
+export function watchWitnesses(context: HealthContext, net: NetState, quality: NetQuality): void {
+  const { state, now } = context;
+  for (const name of net.nics) {
+    const nic = state.nics[name]!;
+    const own = nicQualityOf(quality, name);
+    const live = liveTargets(nic, now);
+    if (live.length > 0) {
+      if (live.every(({ contact }) => contact.missed >= MISSES)) own.targetsLostAt = now;
+      continue;
+    }
+    if (isAlone(context, nic)) own.aloneSince = nic.heardAnyAt;
+    if (now < quality.asked.test) askGateway(context, nic, own);
+  }
+}
+
+function askGateway({ env, now, out }: HealthContext, nic: NicState, own: NicQuality): void {
+  const observed = env.host[nic.nic];
+  const address = observed && defaultRoutesOver(observed).find(({ gateway }) => gateway !== undefined)?.gateway;
+  if (observed === undefined || address === undefined || nic.link !== 'up') return;
+  const sender = ipFamily(address) === 4 ? ownSenderAddress(env, observed.addresses, address) : null;
+  if (sender === undefined || !admitRequest(nic, 'steady', now)) return;
+  if (own.gateway?.address !== address) own.gateway = { address, answeredAt: NEVER, missed: 0 };
+  if (own.gateway.missed++ >= MISSES && isRecent(own.gateway.answeredAt, now)) own.targetsLostAt = now;
+  const bytes =
+    sender === null
+      ? buildTargetSolicitation(env.cluster, observed, address)
+      : arpRequest(observed.mac, sender, address);
+  out.push({ kind: 'send-frame', nic: nic.nic, bytes });
+}
+
+/** Records the frame if it is the gateway's answer to this NIC. */
+export function readGatewayReply(
+  { env, state, now }: HealthContextWithoutActions,
+  nic: NicState,
+  bytes: Uint8Array,
+): void {
+  const gateway = state.quality?.nets[nic.net]?.nics[nic.nic]?.gateway;
+  if (gateway === undefined || gateway.missed === 0) return;
+  const frame = decodeEthernet(bytes);
+  if (typeof frame === 'string' || frame.destination !== env.host[nic.nic]?.mac) return;
+  const claim = readClaim(frame.etherType, frame.payload);
+  if (claim?.isReply && claim.address === gateway.address) Object.assign(gateway, { answeredAt: now, missed: 0 });
+}
+
+function hasWitness(nic: NicState, { gateway, aloneSince }: Partial<NicQuality>, now: Ms): boolean {
+  if (liveTargets(nic, now).length > 0 || isRecent(gateway?.answeredAt, now)) return true;
+  if (isRecent(aloneSince, now)) return (nic.hostHeardAt ?? NEVER) > aloneSince!;
+  const heard = Object.entries(nic.hears).filter(([, { at }]) => isRecent(at, now));
+  return new Set(heard.map(([key]) => nodeOf(key))).size > 1;
+}
+
+export function steadyTimeMs({ state, now }: HealthContextWithoutActions, nic: NicState): Ms {
+  const quality = state.quality?.nets[nic.net];
+  const own: Partial<NicQuality> = quality?.nics[nic.nic] ?? {};
+  // A link that has flapped within the window is no better for its pause. Packages would otherwise chase links that flap in turn.
+  if (nic.verdict.health === 'down' || quality?.flapping?.isProven || !hasWitness(nic, own, now)) return 0;
+  return now - Math.max(state.startedAt, nic.waitingSince, own.targetsLostAt ?? NEVER);
+}
