@@ -143,11 +143,17 @@ export function generateHistory(seed: number): History {
   const nodes = nodesOf(site);
   const faults: TimedFault[] = [];
   // A standby node can have a fault for months before anything depends on it.
-  if (chance(random, 0.3)) {
+  const hasFaultyStandby = chance(random, 0.3);
+  if (hasFaultyStandby) {
     const node = pick(random, nodes.slice(1));
     faults.push({ text: blockedService(random, node), node, fromMs: START_MS });
   }
   const kinds = shuffled(random, FAULT_KINDS).slice(0, integer(random, 2, 3));
+  // Only a move reveals such a fault, so the active node often gets a reason for an optional one.
+  if (hasFaultyStandby && chance(random, 0.6)) {
+    const occasion = { random, site, node: nodes[0]!, nic: 'eth0', fromMs: integer(random, 9000, 14_000) } as const;
+    faults.push(...pick(random, [flappingLink, flappingLink, lossyLink])(occasion));
+  }
   for (let left = integer(random, 2, 5); left > 0; left--) {
     // The package starts on the first node, and its clients arrive on eth0.
     const node = chance(random, 0.3) ? nodes[0]! : pick(random, nodes);

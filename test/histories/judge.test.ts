@@ -38,7 +38,7 @@ test.each([
   },
   {
     why: 'it is undone too late',
-    candidate: played({ ...MOVES, 21: 'alpha' }, [[10, 21]]),
+    candidate: played({ ...MOVES, 23: 'alpha' }, [[10, 23]]),
     kind: 'moved-to-worse-node',
   },
   {
@@ -60,6 +60,13 @@ test.each([
     candidate: played(MOVES, [[20, 50]]),
     faults: cutOfBetaAt(20),
     kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'only the reference returns to a link that has flapped',
+    candidate: played(MOVES, [[20, 30]]),
+    reference: played({ ...MOVES, 24: 'alpha' }, [[20, 24]]),
+    faults: [{ text: 'flap alpha.eth0 1s 1s 4', node: 'alpha', fromMs: 2000 }],
+    verdict: { is: 'trade-off', kinds: ['flapped-node-avoided'] },
   },
   {
     why: 'the fault was there before',

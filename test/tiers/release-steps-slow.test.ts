@@ -10,7 +10,7 @@ test('the default selection runs each kernel file and each release file once, an
   const isRequired = (path: string) => ['kernel', 'release'].includes(suiteOf(path));
   expect(files.filter(isRequired).sort()).toEqual(testFiles().filter(isRequired));
   const others = selected.filter(({ isVitest }) => !isVitest);
-  expect(others.map(({ name }) => name)).toEqual(['seeds/1', 'debian-12/life-cycle']);
+  expect(others.map(({ name }) => name)).toEqual(['seeds/1', 'histories', 'debian-12/life-cycle']);
 });
 
 function testsRunIn(path: string) {

@@ -17,6 +17,7 @@ const REBOOT_BENCH = ['moves', '--only', 'reboot', '--programs', 'baton'];
 const SEED_STEPS = 4;
 const SEEDS_PER_STEP = 500;
 const SEEDS_PER_STRATEGY = 100;
+const HISTORIES = 100;
 
 /** The files that run on every release, unless `BATON_RELEASES=last` is set. */
 const COMPATIBILITY_FILES = [
@@ -83,6 +84,16 @@ function explorerSteps(seed: number): Step[] {
   ];
 }
 
+function historiesStep(seed: number): Step {
+  const seeds = `${seed}..${seed + HISTORIES - 1}`;
+  return {
+    name: 'histories',
+    command: [...ON_NODE_24, 'node', ...simulatorFlags(24), 'dist/test/histories/run.js', '--seeds', seeds],
+    inputs: inputsOf('test/histories/run.ts'),
+    lane: 'background',
+  };
+}
+
 /** If the host lacks bonds or teams, their scenarios are left out, and only `vm/bond` and `vm/team` test them. */
 function scenarioSteps(): Step[] {
   return listScenarios()
@@ -113,15 +124,18 @@ function debianSteps(release: string, suite: string, parts: string[]): Step[] {
   }));
 }
 
-/** Without `--all`, the test files run once, with one step of seeds and the upgrade of the Debian package. */
+/** Without `--all`, the test files run once, with one step of seeds, the histories and the upgrade of the Debian package. */
 export function isInDefaultSelection({ name, isVitest }: Step): boolean {
-  return (isVitest === true && name !== ALL_RELEASES) || ['seeds/1', 'debian-12/life-cycle'].includes(name);
+  return (
+    (isVitest === true && name !== ALL_RELEASES) || ['seeds/1', 'histories', 'debian-12/life-cycle'].includes(name)
+  );
 }
 
 /** The commands run in the root of the repository. `pictures` is the directory for the browser tests' screenshots. */
 export function releaseSteps(seed: number, pictures: string): Step[] {
   const steps: Step[] = [
     ...explorerSteps(seed),
+    historiesStep(seed),
     ...vitestSteps(seed, pictures),
     ...scenarioSteps(),
     ...VM_CASE_NAMES.map(guestStep),
