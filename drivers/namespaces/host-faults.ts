@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fault, NicRef } from '../scenario/scenario.js';
 import { isRouteTo, parseRoute } from '../route-text.js';
 import { NetworkProbeProcess, compileProber } from './prober.js';
-import { runUnchecked, runIpBatch } from './shell.js';
+import { runUnchecked, runIpBatch, setSysctls } from './shell.js';
 import { recreateNic } from './topology.js';
 import { readKernelState } from './kernel-state.js';
 import { CLIENT_NIC, cableAtNic } from './wiring.js';
@@ -24,6 +24,7 @@ export type HostFault = Extract<
       | 'rename'
       | 'remove-address'
       | 'remove-route'
+      | 'disable-ipv6'
       | 'manager'
       | 'rtnl-busy'
       | 'claim'
@@ -161,6 +162,12 @@ async function removeAddress(wire: LabNetwork, node: string, address: string): P
   await runIpBatch(namespace, found);
 }
 
+async function disableIpv6(namespace: string): Promise<UndoFault> {
+  const set = (value: number): Promise<void> => setSysctls(namespace, { 'net/ipv6/conf/all/disable_ipv6': value });
+  await set(1);
+  return () => set(0);
+}
+
 async function removeRoute(namespace: string, destination: string): Promise<UndoFault> {
   const { routes } = await readKernelState(namespace);
   const found = routes.filter((line) => isRouteTo(parseRoute(line), destination));
@@ -225,6 +232,8 @@ export async function injectHostFault(wire: LabNetwork, fault: HostFault): Promi
       return null;
     case 'remove-route':
       return removeRoute(wire.namespaceOf(fault.node), fault.destination);
+    case 'disable-ipv6':
+      return disableIpv6(wire.namespaceOf(fault.node));
     case 'manager':
       return emulateNetworkManager(wire, fault.at);
     case 'claim':

@@ -402,6 +402,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'rename':
       case 'remove-address':
       case 'remove-route':
+      case 'disable-ipv6':
       case 'manager':
       case 'rtnl-busy':
       case 'claim':

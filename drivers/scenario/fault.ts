@@ -361,6 +361,8 @@ const FAULTS = {
   'remove-address': [node, address],
   /** Removes the main table's routes to a destination such as `default`, `::/0` or `10.88.0.0/16`. */
   'remove-route': [node, requiredArg('destination', anyStringParser('the destination'))],
+  /** Sets `disable_ipv6` on all NICs of the node. Healing enables IPv6 again, but restores no address or route. */
+  'disable-ipv6': [node],
   /**
    * Puts the NIC under a network manager that removes its addresses and routes on carrier loss, and restores them when
    * the carrier returns.

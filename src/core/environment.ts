@@ -27,6 +27,14 @@ export interface AcceptedHeartbeat {
 }
 
 /** The state of one package on this node. */
+/** A virtual IP that the kernel keeps refusing to add. */
+export interface RefusedAddress {
+  /** The position of the address among those of its package. */
+  position: number;
+  /** Whether the reason is that IPv6 is disabled. */
+  lacksIpv6: boolean;
+}
+
 export interface LocalPackageState {
   /**
    * The package's state on this node. `suspended` means that the lease has expired and the addresses are removed; the
@@ -68,6 +76,10 @@ export interface LocalPackageState {
   provider?: 'waiting' | 'unverified';
   /** Set while this node, as a standby, cannot ask one of the providers. */
   failsProviderTest?: true;
+  /** Set while IPv6 is disabled on the interface on which this node would put one of the package's IPv6 addresses. */
+  lacksIpv6?: true;
+  /** It is absent unless the package should be served here, and one of its addresses is refused. */
+  refused?: RefusedAddress[];
   /** Whether one of the package's programs is being started or stopped, or a rate limit holds back its probes. */
   isBusy?: true;
   /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */

@@ -197,6 +197,7 @@ export class Node {
         (net) =>
           health.isNetUp(env, state.health, node, net) === false || isNetStranded(env, state.membership, node, net),
       ),
+      addressesRefused: membership.refusedAddressesOfPackage(env, state.membership, node, pkg.name),
       checks: failures && packageChecksStatus(failures, pkg),
       priorities: failures && packagePrioritiesStatus(failures, pkg),
       provider: (isHere ? state.jobs : state.membership.peers[node]?.header?.jobs)?.[pkg.name]?.provider,

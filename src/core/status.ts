@@ -300,6 +300,8 @@ export interface PackageStatus {
   netsDown?: string[];
   /** If the package runs without those networks because no node has them, its virtual IPs on the other networks. */
   addressesUp?: string[];
+  /** The virtual IPs, up to four, that the kernel of its node refuses to add. Absent if there are none. */
+  addressesRefused?: string[];
   /** The package's networks on which its node loses frames. Absent if there are none. */
   netsLossy?: string[];
   /**

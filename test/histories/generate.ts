@@ -29,6 +29,7 @@ function generateSite(random: Random): Site {
     nics: pickWeighted(random, LAYOUTS),
     ...(quorum && { quorum }),
     ...(chance(random, 0.5) && { suppressesArp: true }),
+    ...(chance(random, 0.15) && { hasIpv6: true }),
     virtualIps: pick(random, [1, 2, 2, 3]),
     settings: {
       net: {
@@ -153,6 +154,16 @@ export function generateHistory(seed: number): History {
   if (hasFaultyStandby && chance(random, 0.6)) {
     const occasion = { random, site, node: nodes[0]!, nic: 'eth0', fromMs: integer(random, 9000, 14_000) } as const;
     faults.push(...pick(random, [flappingLink, flappingLink, lossyLink])(occasion));
+  }
+  if (site.hasIpv6 && chance(random, 0.7)) {
+    const occasion = {
+      random,
+      site,
+      node: pick(random, nodes),
+      nic: 'eth0',
+      fromMs: integer(random, 7000, LAST_FAULT_MS),
+    } as const;
+    faults.push(...onNode(occasion, `disable-ipv6 ${occasion.node}`));
   }
   for (let left = integer(random, 2, 5); left > 0; left--) {
     // The package starts on the first node, and its clients arrive on eth0.

@@ -13,6 +13,8 @@ export interface Site {
   /** What is wrong with the standby ports from the start. */
   standbyPorts?: 'other-vlan' | 'filtered';
   suppressesArp?: true;
+  /** The LAN also has IPv6, and the package an IPv6 address there. */
+  hasIpv6?: true;
   /** The number of virtual IPs on each client network. The default is one. */
   virtualIps?: number;
   /** Further keys of the configuration file: for each client network, for the package, and at the top level. */
@@ -34,6 +36,7 @@ export const SITES: Record<string, Site> = {
 };
 
 export const VIRTUAL_IP = '10.77.0.100';
+export const VIRTUAL_IPV6 = 'fd77::100';
 export const SWITCHES: Record<NicName, string> = { eth0: 'left', eth1: 'right', hb0: 'heart', wan0: 'wan' };
 
 export type PortFault = 'cut' | 'drop both' | 'drop in' | 'drop out' | 'flap';
@@ -158,10 +161,14 @@ function stepsFor(site: Site, fault: MatrixFault, earlier: readonly MatrixFault[
   ];
 }
 
+function lanAddresses({ hasIpv6 }: Site, number: number): string[] {
+  return [`10.77.0.${number}/24`, ...(hasIpv6 ? [`fd77::${number}/64`] : [])];
+}
+
 function topologyOf(site: Site): object {
   const host = (number: number, probes: string[] = []): object => ({
     switch: 'left',
-    addresses: [`10.77.0.${number}/24`],
+    addresses: lanAddresses(site, number),
     probes,
   });
   const route = isGateway(site) ? 'default via 203.0.113.254 dev wan0' : 'default via 10.77.0.254 dev eth0';
@@ -172,7 +179,7 @@ function topologyOf(site: Site): object {
     nodes: forEachNode(Object.fromEntries(site.nics.map((nic) => [nic, SWITCHES[nic]]))),
     routes: forEachNode([route]),
     clients: {
-      client: host(50, [VIRTUAL_IP]),
+      client: host(50, site.hasIpv6 ? [VIRTUAL_IP, VIRTUAL_IPV6] : [VIRTUAL_IP]),
       router: isGateway(site) ? { switch: 'wan', addresses: ['203.0.113.254/24'] } : host(254),
       // This host asks for an address that nobody has, and so provides the broadcasts of an ordinary LAN.
       ...(isGateway(site) && { printer: host(51, ['10.77.0.99']) }),
@@ -185,7 +192,7 @@ function topologyOf(site: Site): object {
 function clusterOf(site: Site): object {
   const { nics, quorum, virtualIps = 1, settings = {} } = site;
   const netsOfNode = (number: number): object => ({
-    lan: { primary: 'eth0', address: `10.77.0.${number}/24`, ...(nics.includes('eth1') && { standby: ['eth1'] }) },
+    lan: { primary: 'eth0', address: lanAddresses(site, number), ...(nics.includes('eth1') && { standby: ['eth1'] }) },
     ...(nics.includes('hb0') && { private: { primary: 'hb0', address: `10.78.0.${number}/24` } }),
     ...(isGateway(site) && { wan: { primary: 'wan0', address: `203.0.113.${number}/24` } }),
   });
@@ -193,6 +200,7 @@ function clusterOf(site: Site): object {
     { address: `10.77.0.${100 + i}`, net: 'lan' },
     ...(isGateway(site) ? [{ address: `203.0.113.${100 + i}`, net: 'wan' }] : []),
   ]).flat();
+  if (site.hasIpv6) resources.push({ address: VIRTUAL_IPV6, net: 'lan' });
   return {
     ...settings.cluster,
     ...(quorum === undefined && { quorum: 'none', onTargetLoss: 'keep' }),

@@ -171,6 +171,7 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
     case 'service-off':
     case 'remove-address':
     case 'remove-route':
+    case 'disable-ipv6':
       return injectHostFault(network, getOrThrow(network.daemons, fault.node, 'node'), fault);
     case 'program-fail':
     case 'program-hang':

@@ -2,7 +2,7 @@
 import type { Fault } from '../../scenario/scenario.js';
 import { isRouteTo } from '../../route-text.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
-import { addAddress, deleteAddress } from '../kernel/addresses.js';
+import { addAddress, applyIpv6Setting, deleteAddress } from '../kernel/addresses.js';
 import type { Daemon } from '../daemon/daemon.js';
 import type { Host } from '../host/host.js';
 import type { Network } from '../network/network.js';
@@ -41,7 +41,8 @@ export type HostFault = Extract<
       | 'close-port'
       | 'service-off'
       | 'remove-address'
-      | 'remove-route';
+      | 'remove-route'
+      | 'disable-ipv6';
   }
 >;
 
@@ -136,6 +137,8 @@ export function injectHostFault(network: Network, daemon: Daemon, fault: HostFau
       return null;
     case 'remove-route':
       return removeRoute(host, fault.destination);
+    case 'disable-ipv6':
+      return disableIpv6(host);
   }
 }
 
@@ -145,6 +148,17 @@ function removeAddress(host: Host, address: string): void {
   );
   if (holders.length === 0) throw new Error(`${host.name} does not have the address ${address}`);
   for (const { nic, held } of holders) deleteAddress(host, nic, held);
+}
+
+function disableIpv6(host: Host): HealFault {
+  const set = (isDisabled: boolean): void => {
+    for (const nic of host.nics.values()) {
+      host.sysctls.write(`ipv6/conf/${nic.name}/disable_ipv6`, isDisabled ? '1' : '0');
+      applyIpv6Setting(host, nic);
+    }
+  };
+  set(true);
+  return () => set(false);
 }
 
 function removeRoute(host: Host, destination: string): HealFault {

@@ -114,12 +114,25 @@ export function setNicAdminUp(host: AddressesHost, nic: Nic): void {
     addPrefixRoute(host, nic, held);
     if (held.family === 6 && (held.flags & IFA_F.tentative) !== 0) detectDuplicates(host, nic, held);
   }
+  addLinkLocalAddress(host, nic);
+  host.notifyChanged(nic.name);
+}
+
+/** Disabling IPv6 removes all of the NIC's IPv6 addresses and routes. Enabling it restores only the link-local address. */
+export function applyIpv6Setting(host: AddressesHost, nic: Nic): void {
+  if (host.sysctl('ipv6/conf', nic.name, 'disable_ipv6') === '1') {
+    for (const held of nic.addresses.filter(({ family }) => family === 6)) deleteV6(host, nic, held);
+    host.routes.flush(nic.name, 6);
+  } else if (nic.admin) addLinkLocalAddress(host, nic);
+  host.notifyChanged(nic.name);
+}
+
+function addLinkLocalAddress(host: AddressesHost, nic: Nic): void {
   const makesLinkLocal = host.sysctl('ipv6/conf', nic.name, 'addr_gen_mode') !== '1';
   if (makesLinkLocal && host.sysctl('ipv6/conf', nic.name, 'disable_ipv6') !== '1') {
     const local = linkLocalFromMac(nic.mac);
     addV6(host, nic, { family: 6, local, prefixLength: 64, scope: SCOPE_LINK, flags: 0, protocol: PROTOCOL_KERNEL_LL });
   }
-  host.notifyChanged(nic.name);
 }
 
 function addV4(host: AddressesHost, nic: Nic, address: Address): Errno | null {

@@ -5,7 +5,7 @@
 import type { Cause, MembershipInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import type { NodeCapabilities } from '../wire/capabilities.js';
-import type { MissingRoute, NodeHealthFlags, ReadinessTest } from '../wire/health-flags.js';
+import type { MissingRoute, NodeHealthFlags, ReadinessTest, ReportedRefusal } from '../wire/health-flags.js';
 import type { AnsweredMessageId, MembershipMessage, RoleTransferMessage } from '../wire/membership-message.js';
 import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
@@ -346,6 +346,8 @@ export interface MembershipState extends FailedRelayPaths {
   /** See `NodeHealthFlags.strandedNets`. The takeover stage sets it. */
   strandedNets?: number[];
   missingRoutes?: MissingRoute[];
+  /** The virtual IPs that this node's kernel refuses. It is absent if there are none. */
+  refusals?: ReportedRefusal[];
   /** The time at which a failed disk write is retried. */
   retryAt: Ms;
   /** Whether the disk had no valid record when the daemon started. */

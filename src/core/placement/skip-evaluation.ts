@@ -160,6 +160,7 @@ function clusterFacts(context: PlacementStageContext): DecisionInputs {
     noteNets(facts, env, health, name);
     if (view.failedTests) facts.push(...view.failedTests);
     if (view.missingRoutes) facts.push(view.missingRoutes);
+    if (view.refusedAddresses) facts.push(view.refusedAddresses);
     noteJobs(facts, view.jobs);
   }
   noteChecks(facts, context);

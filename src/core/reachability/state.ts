@@ -108,13 +108,13 @@ export interface Trial {
   from: string | null;
   /** The node of the last placement that was seen. */
   placedOn: string | null;
-  /** Whether other ports answered during the latest failure. */
-  wasAnswering: boolean;
+  /** What still answered during the latest failure. */
+  answered: 'other-ports' | 'other-addresses' | 'nothing';
   /** The node that has failed its trial in the present outage, and is avoided already. */
   undoneOn: string | null;
 }
 
-export const noTrial = (): Trial => ({ from: null, placedOn: null, wasAnswering: false, undoneOn: null });
+export const noTrial = (): Trial => ({ from: null, placedOn: null, answered: 'nothing', undoneOn: null });
 
 export interface PackageReachability {
   active: ActivePlacement | null;

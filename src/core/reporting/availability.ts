@@ -95,7 +95,8 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
 function doubtDespite(fault: ServiceFault): Doubt | null {
   if (fault.cause === 'network' && fault.addressesUp) return 'other-network';
   if (fault.cause === 'network' && fault.isProbable) return 'probably-cut-off';
-  if (fault.cause === 'route' || (fault.cause === 'address' && fault.isContested)) return 'some-clients';
+  if (fault.cause === 'route' || (fault.cause === 'address' && (fault.isContested || fault.refused)))
+    return 'some-clients';
   if (fault.cause === 'unreachable' && fault.reachability.state === 'partial') return 'some-clients';
   // An answered connection does not prove that the service works, but it disproves that clients cannot reach it.
   return fault.cause === 'check' && fault.isAnswering ? 'clients-answered' : null;
@@ -118,6 +119,7 @@ export interface ServiceFacts {
   node: string;
   netsDown: readonly string[];
   addressesUp?: PackageStatus['addressesUp'];
+  addressesRefused?: PackageStatus['addressesRefused'];
   checks: PackageStatus['checks'];
   priorities: PackageStatus['priorities'];
   provider: ProviderStatus['state'] | undefined;
@@ -144,7 +146,7 @@ export interface LocalServiceFacts {
 export type ServiceFault = { node: string } & (
   | { cause: 'network'; nets: readonly string[]; addressesUp?: readonly string[]; isProbable?: true }
   | { cause: 'check'; check: string | undefined; isAnswering: boolean }
-  | { cause: 'address'; isGateBlocked: boolean; isContested?: true }
+  | { cause: 'address'; isGateBlocked: boolean; isContested?: true; refused?: readonly string[] }
   | { cause: 'route' }
   | { cause: 'program'; program: string }
   | { cause: 'provider' }
@@ -165,6 +167,8 @@ export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
       check,
       isAnswering: facts.ports?.some((it) => it.state === 'serving' && it.answered > 0 && !isHostPort(it)) === true,
     };
+  if (facts.addressesRefused && !local?.isGateBlocked)
+    return { cause: 'address', node, isGateBlocked: false, refused: facts.addressesRefused };
   if (local?.isGateBlocked || local?.cannotAnswer)
     return { cause: 'address', node, isGateBlocked: local.isGateBlocked };
   const broken = findBrokenProgram(local?.programs ?? []);

@@ -89,6 +89,8 @@ export const PLACEMENT_CAUSES = {
   'not-started': { kind: 'failure', isMove: true, damping: 'service' },
   /** Clients cannot reach the package: at any time (`probe-failed`), or directly after a planned move (`moved-back`). */
   'probe-failed': { kind: 'failure', isMove: true, damping: 'service', optional: 'if-answering' },
+  /** IPv6 is disabled on the package's node, so its kernel refuses one of the virtual IPs. */
+  'address-refused': { kind: 'failure', isMove: true, optional: 'always' },
   'moved-back': { kind: 'failure', isMove: true },
 
   'first-placement': { kind: 'planned', isMove: false },

@@ -17,6 +17,7 @@ const KEEPS_SERVING = 128;
 /** The flags in the second byte of flags. */
 const ANSWERS_PATH_TESTS = 1;
 const OBSERVES_PORTS = 2;
+const REPORTS_IPV6 = 4;
 const ALWAYS_SUPPORTED =
   HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | KEEPS_SERVING;
 
@@ -44,6 +45,8 @@ export interface NodeCapabilities {
   answersPathTests: boolean;
   /** Whether the node reports on the ports of virtual IPs, and connects to them at the active node's request. */
   observesPorts: boolean;
+  /** Whether the node reports the readiness test `ipv6`. */
+  reportsIpv6: boolean;
   version: string;
 }
 
@@ -58,6 +61,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   keepsServing: false,
   answersPathTests: false,
   observesPorts: false,
+  reportsIpv6: false,
   version: '0.1.0',
 };
 
@@ -67,7 +71,13 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
     kind: PART_KIND.abilities,
-    bytes: Uint8Array.of(ALWAYS_SUPPORTED | relays, major, minor, patch, ANSWERS_PATH_TESTS | OBSERVES_PORTS),
+    bytes: Uint8Array.of(
+      ALWAYS_SUPPORTED | relays,
+      major,
+      minor,
+      patch,
+      ANSWERS_PATH_TESTS | OBSERVES_PORTS | REPORTS_IPV6,
+    ),
   };
 }
 
@@ -86,6 +96,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     keepsServing: (flags & KEEPS_SERVING) !== 0,
     answersPathTests: ((bytes[4] ?? 0) & ANSWERS_PATH_TESTS) !== 0,
     observesPorts: ((bytes[4] ?? 0) & OBSERVES_PORTS) !== 0,
+    reportsIpv6: ((bytes[4] ?? 0) & REPORTS_IPV6) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

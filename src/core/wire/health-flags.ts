@@ -2,7 +2,8 @@
  * Encodes the conditions that make a node a poor place for packages, and its requests to the other nodes, as one byte of
  * flags. If a readiness test fails, a second byte has one bit for each test. If networks are stranded, a third byte
  * counts them, and their indexes follow. A newcomer sends all of that, and then its age in 4 bytes. Missing routes come
- * next, as a count and then a network index and a byte of flags for each. The degree of isolation is the last byte.
+ * next, as a count and then a network index and a byte of flags for each. The degree of isolation follows in one
+ * byte, and then a count of refused virtual IPs, each with its package's index 2, its position 2 and a byte of flags.
  * Later versions may add tests and append bytes.
  * The part is sent alongside the heartbeat header while any flag is set, and a header without it
  * means that none is set.
@@ -32,8 +33,18 @@ export interface MissingRoute {
   isCutOff: boolean;
 }
 
+/** A virtual IP that the node's kernel keeps refusing. */
+export interface ReportedRefusal {
+  /** The index of the package, and that of the address among the package's addresses. */
+  package: number;
+  position: number;
+  lacksIpv6: boolean;
+}
+
+const REFUSAL_LENGTH = 5;
+
 /** What each node tests regularly, because a takeover needs it. The order is that of the bits on the wire. */
-export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider'] as const;
+export const READINESS_TESTS = ['disk', 'arbiter', 'ipv4-route', 'ipv6-route', 'provider', 'ipv6'] as const;
 export type ReadinessTest = (typeof READINESS_TESTS)[number];
 
 /** How isolated a node with `onTargetLoss: keep` has been, in ascending order (rule O12). */
@@ -78,6 +89,8 @@ export interface NodeHealthFlags {
   missingRoutes?: MissingRoute[];
   /** A value of `ISOLATION`. It is absent instead of `none`. */
   isolation?: number;
+  /** Absent if no address is refused. */
+  refusals?: ReportedRefusal[];
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
@@ -95,7 +108,8 @@ export function encodeHealthFlags({
   strandedNets = [],
   newcomerForS,
   missingRoutes = [],
-  isolation,
+  isolation = 0,
+  refusals = [],
 }: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
@@ -113,13 +127,12 @@ export function encodeHealthFlags({
     net,
     (family === 6 ? ROUTE_IPV6 : 0) | (isCutOff ? ROUTE_CUT_OFF : 0),
   ]);
-  const rest = [
-    strandedNets.length,
-    ...strandedNets,
-    ...age,
-    ...(routes.length > 0 || isolation ? [missingRoutes.length, ...routes] : []),
-    ...(isolation ? [isolation] : []),
-  ];
+  // A field is sent if it or a later one is in use.
+  const fromRefusals = refusals.length > 0 ? [refusals.length, ...refusals.flatMap(encodeRefusal)] : [];
+  const fromIsolation = isolation > 0 || fromRefusals.length > 0 ? [isolation, ...fromRefusals] : [];
+  const fromRoutes =
+    routes.length + fromIsolation.length > 0 ? [missingRoutes.length, ...routes, ...fromIsolation] : [];
+  const rest = [strandedNets.length, ...strandedNets, ...age, ...fromRoutes];
   if (rest.length > 1) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests, ...rest) }];
   if (tests !== 0) return [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags, tests) }];
   return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
@@ -132,8 +145,10 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
   const stranded = bytes?.[2] ?? 0;
   const routesAt = 3 + stranded + (flags & IS_NEWCOMER ? AGE_LENGTH : 0);
   const missingRoutes = bytes === undefined ? [] : decodeMissingRoutes(bytes.subarray(routesAt));
-  const isolation = bytes?.[routesAt + 1 + 2 * (bytes[routesAt] ?? 0)] ?? 0;
-  if (flags === 0 && tests === 0 && stranded === 0 && missingRoutes.length === 0 && isolation === 0)
+  const isolationAt = routesAt + 1 + 2 * (bytes?.[routesAt] ?? 0);
+  const isolation = bytes?.[isolationAt] ?? 0;
+  const refusals = bytes === undefined ? [] : decodeRefusals(bytes.subarray(isolationAt + 1));
+  if (flags === 0 && tests === 0 && stranded === 0 && missingRoutes.length + refusals.length === 0 && isolation === 0)
     return NO_HEALTH_FLAGS;
   const failedTests = READINESS_TESTS.filter((_, bit) => (tests & (1 << bit)) !== 0);
   const hasAge = (flags & IS_NEWCOMER) !== 0 && bytes!.length >= 3 + stranded + AGE_LENGTH;
@@ -150,6 +165,7 @@ export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFl
     ...(hasAge && { newcomerForS: numberAt(bytes!, 3 + stranded, AGE_LENGTH) }),
     ...(missingRoutes.length > 0 && { missingRoutes }),
     ...(isolation > 0 && { isolation }),
+    ...(refusals.length > 0 && { refusals }),
   };
 }
 
@@ -160,4 +176,21 @@ function decodeMissingRoutes(bytes: Uint8Array): MissingRoute[] {
     routes.push({ net: bytes[at]!, family: flags & ROUTE_IPV6 ? 6 : 4, isCutOff: (flags & ROUTE_CUT_OFF) !== 0 });
   }
   return routes;
+}
+
+function encodeRefusal({ package: index, position, lacksIpv6 }: ReportedRefusal): number[] {
+  const bytes = new Uint8Array(REFUSAL_LENGTH);
+  putNumber(bytes, 0, index, 2);
+  putNumber(bytes, 2, position, 2);
+  putNumber(bytes, 4, Number(lacksIpv6), 1);
+  return [...bytes];
+}
+
+function decodeRefusals(bytes: Uint8Array): ReportedRefusal[] {
+  const refusals: ReportedRefusal[] = [];
+  for (let at = 1; refusals.length < (bytes[0] ?? 0) && at + REFUSAL_LENGTH <= bytes.length; at += REFUSAL_LENGTH) {
+    const lacksIpv6 = (bytes[at + 4]! & 1) !== 0;
+    refusals.push({ package: numberAt(bytes, at, 2), position: numberAt(bytes, at + 2, 2), lacksIpv6 });
+  }
+  return refusals;
 }

@@ -195,6 +195,7 @@ function faultOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Se
     node: node!,
     netsDown,
     addressesUp: pkg.addressesUp,
+    addressesRefused: pkg.addressesRefused,
     checks,
     priorities,
     reachability,

@@ -21,6 +21,7 @@ const PLACEMENT: Readonly<Record<PlacementCause, string>> = {
   'no-answer': 'the active node no longer answers the coordinator',
   'loses-lease': 'the active node keeps losing its lease',
   'probe-failed': 'clients cannot reach the package',
+  'address-refused': 'IPv6 is disabled on the active node',
   'lossy-link': 'the link of the active node loses frames',
   'moved-back': 'clients could not reach the package after a planned move',
   failback: 'the package is failing back to its preferred node',

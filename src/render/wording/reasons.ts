@@ -21,6 +21,7 @@ const FAILED_TESTS: Record<ReadinessTest, (node: string) => string> = {
   arbiter: (node) => `${node} cannot write to the arbiter`,
   'ipv4-route': (node) => `the IPv4 default route does not work on ${node}`,
   'ipv6-route': (node) => `the IPv6 default route does not work on ${node}`,
+  ipv6: (node) => `IPv6 is disabled on ${node}`,
   provider: (node) => `requests to the provider's API fail on ${node}`,
 };
 

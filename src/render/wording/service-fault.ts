@@ -14,6 +14,7 @@ export function describeServiceFault(fault: ServiceFault): string {
     case 'route':
       return 'only clients in the same subnet can reach it, because the default route does not work';
     case 'address':
+      if (fault.refused) return `the kernel of ${node} refuses to add ${fault.refused.join(', ')}`;
       if (fault.isContested)
         return 'another host also uses its virtual IP, so some clients may reach that host instead';
       return fault.isGateBlocked

@@ -5,6 +5,7 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
  * placement.
  */
 const UNWANTED: readonly string[] = [
+  'address-refused',
   'lossy-link',
   'node-lost',
   'node-left',

@@ -34,6 +34,8 @@ it('missing routes follow the stranded networks, where earlier versions ignore t
     { ...flags, cannotNotify: true as const },
     { ...flags, isolation: 3 },
     { ...NO_HEALTH_FLAGS, isolation: 1 },
+    { ...flags, isolation: 2, refusals: [{ package: 300, position: 1, lacksIpv6: true }] },
+    { ...NO_HEALTH_FLAGS, refusals: [{ package: 0, position: 499, lacksIpv6: false }] },
   ])
     expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each);
 });

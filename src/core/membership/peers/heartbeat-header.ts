@@ -46,6 +46,7 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (healthFlags.strandedNets) facts.push(...healthFlags.strandedNets);
   if (healthFlags.newcomerForS !== undefined) facts.push('newcomer', healthFlags.newcomerForS);
   if (healthFlags.missingRoutes) facts.push(healthFlags.missingRoutes);
+  if (healthFlags.refusals) facts.push(healthFlags.refusals);
   if (healthFlags.isolation) facts.push('isolation', healthFlags.isolation);
   if (state.relayError !== undefined) facts.push('no relay');
   for (const name in env.jobs) {

@@ -5,7 +5,7 @@
  */
 import { tolerantNodeTimeoutMs } from '../leases/lease-duration.js';
 import type { HealthPort } from '../../health/membership-port.js';
-import type { NodeHealthFlags, ReadinessTest } from '../../wire/health-flags.js';
+import type { NodeHealthFlags, ReadinessTest, ReportedRefusal } from '../../wire/health-flags.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
@@ -63,13 +63,29 @@ export function localHealthFlags(env: NodeEnvironment, state: MembershipState): 
   if (state.strandedNets) flags.strandedNets = state.strandedNets;
   if (state.newcomer) flags.newcomerForS = Math.floor((state.now - state.newcomer.since) / 1000);
   if (state.missingRoutes) flags.missingRoutes = state.missingRoutes;
+  if (state.refusals) flags.refusals = state.refusals;
   if (state.isolation?.degree) flags.isolation = state.isolation.degree;
   return flags;
+}
+
+/** These limits keep the report within one heartbeat. */
+const REFUSALS_MAX = { perPackage: 4, total: 32 };
+
+function collectRefusals({ cluster, jobs }: NodeEnvironment): ReportedRefusal[] {
+  const refusals: ReportedRefusal[] = [];
+  cluster.packages.forEach(({ name }, index) => {
+    const refused = jobs[name]?.refused;
+    if (refused) refusals.push(...refused.slice(0, REFUSALS_MAX.perPackage).map((it) => ({ package: index, ...it })));
+  });
+  return refusals.slice(0, REFUSALS_MAX.total);
 }
 
 export function collectFailedTests({ env, state }: MembershipContextWithoutActions, health: HealthPort): void {
   if (health.missingRoutes) state.missingRoutes = health.missingRoutes;
   else if (state.missingRoutes) delete state.missingRoutes;
+  const refusals = collectRefusals(env);
+  if (refusals.length > 0) state.refusals = refusals;
+  else if (state.refusals) delete state.refusals;
   if (state.diskTest === undefined) return;
   const failed: ReadinessTest[] = [];
   if (state.diskTest.hasFailed) failed.push('disk');
@@ -78,6 +94,7 @@ export function collectFailedTests({ env, state }: MembershipContextWithoutActio
   if (health.hasLostDefaultRoute(6)) failed.push('ipv6-route');
   if (env.cluster.packages.some((pkg) => pkg.providerAddresses && env.jobs[pkg.name]?.failsProviderTest))
     failed.push('provider');
+  if (env.cluster.packages.some(({ name }) => env.jobs[name]?.lacksIpv6)) failed.push('ipv6');
   if (failed.length > 0) state.failedTests = failed;
   else if (state.failedTests) delete state.failedTests;
 }

@@ -11,7 +11,7 @@ import { isListed } from '../../base/lookup.js';
 
 const TEXT_MAX = 200;
 /** The evidence for these moves ends when the package stops, so without its reason it would start again on the same node. */
-const CAUSES_THAT_CONTINUE_A_MOVE: readonly string[] = ['probe-failed', 'moved-back', 'lossy-link'];
+const CAUSES_THAT_CONTINUE_A_MOVE: readonly string[] = ['probe-failed', 'moved-back', 'lossy-link', 'address-refused'];
 
 const roomFor = memoizeByObject((cluster: Cluster) => clusterStateBytesMax(cluster));
 

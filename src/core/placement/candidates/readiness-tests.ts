@@ -18,6 +18,11 @@ export function findFailedTest(snapshot: ClusterSnapshot, pkg: Package, node: st
   return null;
 }
 
+/** Returns whether the node's kernel refuses one of the package's addresses because IPv6 is disabled. */
+export function lacksIpv6Address({ nodes }: ClusterSnapshot, { name }: Package, node: string): boolean {
+  return nodes[node]?.refusedAddresses?.some((it) => it.package === name && it.lacksIpv6) === true;
+}
+
 /** Returns the routes that the package needs and the node lacks. */
 export function missingRoutesOf(snapshot: ClusterSnapshot, { name }: Package, node: string): NamedMissingRoute[] {
   const paths = snapshot.clientPaths?.get(name) ?? [];
@@ -58,13 +63,14 @@ function matters({ nodes, document }: ClusterSnapshot, pkg: Package, test: Readi
     case 'provider':
       return pkg.providerAddresses !== undefined;
     case 'ipv4-route':
-    case 'ipv6-route': {
-      // If the active node has the same fault, the router is to blame, and a move loses nothing.
+    case 'ipv6-route':
+    case 'ipv6': {
+      // If the active node has the same fault, a move loses nothing.
       const active = nodes[document.placements[pkg.name]?.node ?? ''];
       if (active?.health === 'alive' && active.failedTests?.includes(test)) return false;
       const virtualIps = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.address] : []));
       return [...virtualIps, ...(pkg.providerAddresses ?? [])].some(
-        ({ address }) => address.includes(':') === (test === 'ipv6-route'),
+        ({ address }) => address.includes(':') === (test !== 'ipv4-route'),
       );
     }
   }

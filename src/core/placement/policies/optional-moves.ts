@@ -13,6 +13,7 @@ import type { Reason } from '../../reporting/reason.js';
 import { chooseBestNode } from '../candidates/choice.js';
 import { lossyNetsOf } from '../candidates/eligibility.js';
 import { dependencyGroup, groupHasManualStartPackage, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
+import { findFailedTest } from '../candidates/readiness-tests.js';
 import type { ClusterSnapshot } from '../state.js';
 import {
   canMoveAutomatically,
@@ -22,6 +23,7 @@ import {
 } from '../verdict.js';
 import { optionalMoveWait, whyMoveLimitForbidsFailover } from './damping.js';
 import { proposeLeavingLossyLink } from './lossy-link.js';
+import { proposeLeavingWithoutIpv6 } from './refused-address.js';
 import { proposeLeavingFailedPort } from './unreachable.js';
 
 export interface Proposal {
@@ -39,7 +41,7 @@ type Proposer = (
   node: string,
 ) => Proposal | null;
 
-const PROPOSERS: readonly Proposer[] = [proposeLeavingFailedPort, proposeLeavingLossyLink];
+const PROPOSERS: readonly Proposer[] = [proposeLeavingWithoutIpv6, proposeLeavingFailedPort, proposeLeavingLossyLink];
 
 /** Returns null unless the package, with those that depend on it, should make an optional move off `node` now. */
 export function decideOptionalMove(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
@@ -69,17 +71,18 @@ export function decideOptionalMove(inputs: PackagePlacementInputs, node: string)
 function continueMove(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
   const { snapshot, placements, candidate, allowed } = inputs;
   const [reason] = placementReasons(snapshot.document, candidate.name);
-  if (placements[candidate.name]?.state !== 'halt' || reason?.cause !== 'lossy-link') return null;
+  if (placements[candidate.name]?.state !== 'halt' || reason === undefined) return null;
+  const { cause, text } = reason;
+  if (cause !== 'lossy-link' && cause !== 'address-refused') return null;
   const clean = allowed.filter(
     (other) =>
       other !== node &&
       !lossyNetsOf(snapshot, candidate, other).some(({ isLossy }) => isLossy) &&
-      whyOptionalMoveIsRefused(inputs, 'lossy-link', other) === null,
+      findFailedTest(snapshot, candidate, other) === null &&
+      whyOptionalMoveIsRefused(inputs, cause, other) === null,
   );
   const { node: to } = chooseBestNode(inputs, clean);
-  return to === null
-    ? null
-    : { to: 'node', node: to, cause: 'lossy-link', why: [{ code: 'quoted', text: reason.text }] };
+  return to === null ? null : { to: 'node', node: to, cause, why: [{ code: 'quoted', text }] };
 }
 
 /** Returns the safeguard that forbids the move now, or null. `findBlocker` adds those that apply to every move. */

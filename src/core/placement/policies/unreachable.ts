@@ -6,6 +6,7 @@ import { placementReasons } from '../../membership/member.js';
 import type { Reason } from '../../reporting/reason.js';
 import { findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
+import { lacksIpv6Address } from '../candidates/readiness-tests.js';
 import { decidePackageMoveOffNode } from './leaving.js';
 import type { Proposal } from './optional-moves.js';
 import type { ClusterSnapshot } from '../state.js';
@@ -123,9 +124,9 @@ export function proposeLeavingFailedPort(
 
 /** Returns the old node and the reason if the clients of an optional move are worse off on the new node. */
 function failedTrial(snapshot: ClusterSnapshot, pkg: Package, node: string): { from: string; why: Reason } | null {
-  const facts = snapshot.reachability?.[pkg.name]?.facts;
-  if (facts?.trialFrom == null) return null;
-  const isAsBefore = facts.isAnswering && facts.failedOn.includes(facts.trialFrom);
+  const { facts, finding } = snapshot.reachability?.[pkg.name] ?? {};
+  if (facts?.trialFrom == null || finding === undefined) return null;
+  const isAsBefore = finding.state === 'partial' && facts.failedOn.includes(facts.trialFrom);
   const why = (isAsBefore ? null : lastingFailure(snapshot, pkg, node)) ?? lastingLossOfPorts(snapshot, pkg, node);
   return why === null ? null : { from: facts.trialFrom, why };
 }
@@ -136,8 +137,15 @@ function inputsForUndo(inputs: PackagePlacementInputs, { name }: Package): Packa
   const from = snapshot.reachability?.[name]?.facts.trialFrom ?? null;
   const source = from === null ? undefined : snapshot.nodes[from];
   if (from === null || source === undefined) return inputs;
-  const nodes = { ...snapshot.nodes, [from]: { ...source, keepsLease: true, lossyNets: {} } };
+  const failedTests = source.failedTests?.filter((test) => test !== 'ipv6' && test !== 'ipv6-route');
+  const nodes = { ...snapshot.nodes, [from]: { ...source, keepsLease: true, lossyNets: {}, failedTests } };
   return { ...inputs, snapshot: { ...snapshot, nodes } };
+}
+
+/** Returns whether some clients are answered, and the fault is one for which only an optional move is made. */
+function needsOptionalMove(snapshot: ClusterSnapshot, pkg: Package, node: string): boolean {
+  const { facts, finding } = snapshot.reachability?.[pkg.name] ?? {};
+  return facts?.isAnswering === true || (finding?.state === 'partial' && lacksIpv6Address(snapshot, pkg, node));
 }
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
@@ -156,8 +164,7 @@ export function moveIfUnreachable(inputs: PackagePlacementInputs, node: string):
     const failed = failedPlannedMove(snapshot, member) ?? failedTrial(snapshot, member, node);
     const back = failed && moveBack(inputsForUndo(inputs, member), failed.from, failed.why);
     if (back?.to === 'node' && back.node !== node) return back;
-    // While some clients are answered, the move is an optional one.
-    if (snapshot.reachability?.[member.name]?.facts.isAnswering) continue;
+    if (needsOptionalMove(snapshot, member, node)) continue;
     if (!mayFailOver(snapshot, member, group) || hasFailureFollowed(snapshot, member)) continue;
     const why = lastingFailure(snapshot, member, node);
     if (why !== null) return failOver(inputs, node, why);

@@ -206,6 +206,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
     const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     const netsLossy = lossyNetsOf(snapshot, pkg, node ?? '').flatMap(({ net, isLossy }) => (isLossy ? net : []));
+    const addressesRefused = membership.refusedAddressesOfPackage(context.env, context.membership, node ?? '', name);
     const reachability = snapshot.reachability?.[name]?.finding;
     const moveFallback = membership.describeMoveFallback(context.env, context.membership, pkg);
     const since = context.state.seen[name]?.since ?? context.state.startedAt;
@@ -227,6 +228,7 @@ export function buildPackageStatuses(context: PlacementStageContext, snapshot: C
       ...(context.env.cluster.quorum === 'none' &&
         isPlacedOnSilentNode(snapshot, name) && { mayBeServedAlone: true as const }),
       ...(state === 'running' && describeNetsDown(context.env.cluster, snapshot, pkg, node!)),
+      ...(addressesRefused && { addressesRefused }),
       ...(netsLossy.length > 0 && { netsLossy }),
       ...(ready && { ready: { ...ready, why: ready.blockers.map(snapshot.wording.reason) } }),
       ...(checks !== undefined && { checks }),

@@ -96,6 +96,7 @@ import {
   handleInterfacesObserved,
   requestOverdueNicObservations,
 } from './placing.js';
+import { reportRefusedAddresses } from './refused-addresses.js';
 import { snapshotPermissionToServe } from './last-permission.js';
 import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-route.js';
 import type { TakeoverState } from '../state.js';
@@ -368,6 +369,7 @@ function reconcileAll(context: TakeoverContext): void {
   requestOverdueNicObservations(context);
   expireAddressTamperingRecords(context);
   raiseMissingReplyRouteAlarms(context);
+  reportRefusedAddresses(context);
   reannounceAfterConflictEnds(context);
   reannounceAfterSplitBrain(context);
   endGateAlarm(context);

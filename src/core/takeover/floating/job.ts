@@ -37,6 +37,7 @@ import { mayAcceptThroughRelay } from '../relay/written-rules.js';
 import { isFirstClaimPending } from './first-claim.js';
 import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
 import { areAddressesInPlace, kernelAddressLookup } from './placing.js';
+import { lacksIpv6For } from './reply-route.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import { announcePackage } from './package-announcements.js';
 
@@ -309,6 +310,12 @@ function isReady(context: TakeoverContext, name: string): boolean {
   return hasValidLease(context) && areProgramsUp(context, name) && areAddressesReady(context, name, mine);
 }
 
+/** A node with IPv6 disabled is a package's last choice, but it must still serve the IPv4 clients. */
+function mayStartWithout(context: TakeoverContext, name: string, floating: FloatingAddress): boolean {
+  if (!lacksIpv6For(context, floating)) return false;
+  return floatingAddressesOfPackage(context.env.cluster, name).some((other) => !lacksIpv6For(context, other));
+}
+
 /**
  * Returns whether these addresses of the package are on their interfaces and, if the starting package should answer
  * clients by now, whether the gate (baton's nftables rules) lets them through.
@@ -319,7 +326,8 @@ export function areAddressesReady(
   addresses: readonly FloatingAddress[],
 ): boolean {
   const { env, state, now } = context;
-  if (!areAddressesInPlace(context, addresses)) return false;
+  const required = addresses.filter((floating) => !mayStartWithout(context, name, floating));
+  if (!areAddressesInPlace(context, required)) return false;
   const shouldAnswer = env.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
   if (!shouldAnswer || !usesGate(env.cluster) || addresses.length === 0) return true;
   const ids = addresses.map(({ id }) => id);

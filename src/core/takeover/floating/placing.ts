@@ -36,7 +36,7 @@ import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import type { NetState } from '../switch/state.js';
 import { metricField, withHostRoutes } from './host-route.js';
 import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
-import { isSingle, withPrefixLengthForReplies } from './reply-route.js';
+import { isSingle, lacksIpv6For, withPrefixLengthForReplies } from './reply-route.js';
 import { precedesOwnAddress } from './source-order.js';
 import type { RequestedAddressChange } from './state.js';
 import { isRepairDelayed, recordTampering, wasLostWithLink } from './tampering.js';
@@ -292,8 +292,9 @@ function addition(context: TakeoverContext, floating: FloatingAddress, nic: stri
   const key = nicAddressKey(nic, address);
   if ((state.floating.refusals[key]?.until ?? 0) > now) return null;
   const until = state.floating.until[key];
-  // baton added the address, did not remove it, and it has not expired, so another program must have removed it.
-  if (until !== undefined && !hasAddressExpired(until, now)) {
+  // baton added the address, did not remove it, and it has not expired, so another program must have removed it. The
+  // exception is the kernel, which removes all IPv6 addresses when IPv6 is disabled.
+  if (until !== undefined && !hasAddressExpired(until, now) && !lacksIpv6For(context, floating)) {
     if (isRepairDelayed(context, floating)) return null;
     recordTampering(context, floating, nic, 'removed-by-other');
   }

@@ -69,6 +69,11 @@ function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): U
   return hasReplyRoute(context, floating) ? null : 'no-route';
 }
 
+/** Returns whether the address is an IPv6 address, and IPv6 is disabled on its interface or in the kernel. */
+export function lacksIpv6For(context: TakeoverContext, floating: FloatingAddress): boolean {
+  return floating.prefix.family === 6 && whyCannotAnswer(context, floating) !== null;
+}
+
 /** Raises an alarm for each virtual IP that this node may have to serve and could not. */
 export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
   const { env, state, now } = context;
