@@ -121,7 +121,7 @@ export class LinuxDriver implements Driver {
     this.#wire = this.#openWire();
     this.#bondPorts = new BondPortSockets({
       take: (input) => this.#deliver(input),
-      send: (ifindex, bytes) => this.#wire.outbox.addByIfindex(ifindex, bytes),
+      send: (ifindex, bytes, until) => this.#wire.outbox.addByIfindex(ifindex, bytes, until),
       observe: (nics) => options.netlinkWorker.post({ kind: 'observe', nics }),
       drop: (reason) => this.#drop(reason),
       enter: () => this.#beginBatch(),
@@ -358,6 +358,8 @@ export class LinuxDriver implements Driver {
   #performAction(action: Action): void {
     switch (action.kind) {
       case 'send-frame':
+        if (action.member !== undefined && this.#bondPorts.canSend(action.nic, action.member))
+          return this.#bondPorts.send(action.nic, action.member, action.bytes, action.until);
         return this.#wire.outbox.add(action.nic, action.bytes, action.until, action.timedAt);
       case 'listen-on-ports':
         return this.#bondPorts.listen(action.nic, action.ports);

@@ -483,6 +483,7 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'drift':
         throw new Error('clock drift is available only in the simulator, because network namespaces share one clock');
       case 'drop-vlan':
+      case 'prune-source':
       case 'source-guard':
       case 'filter-addresses':
       case 'suppress-arp':

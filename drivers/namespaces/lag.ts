@@ -28,13 +28,14 @@ export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavail
 
 /** Creates the bonds and teams. Ports must be down to be enslaved, and the kernel sets them up again. */
 export async function createLags(namespace: string, lags: Lags = {}): Promise<void> {
-  for (const [lag, { kind, ports }] of Object.entries(lags)) {
+  for (const [lag, { kind, ports, primary }] of Object.entries(lags)) {
     if (kind === 'team') await startTeam(namespace, lag, ports);
     else
       await runIpBatch(namespace, [
         `link add name ${lag} type bond mode active-backup miimon 100`,
         ...ports.map((port) => `link set ${port} down`),
         ...ports.map((port) => `link set ${port} master ${lag}`),
+        ...(primary === undefined ? [] : [`link set ${lag} type bond primary ${primary}`]),
       ]);
   }
 }

@@ -82,6 +82,8 @@ const FAULTS = {
   'drop-vlan': [direction, nic, requiredArg('id', positiveIntegerParser('the VLAN ID'))],
   /** Enables port security: the switch port accepts only frames from the NIC's own MAC. */
   'bind-port': [nic],
+  /** Makes the card discard received frames that have its own source address. It works only in the simulator. */
+  'prune-source': [nic],
   /** Makes the switch port drop the node's packets that have another host's source address. It works only in the simulator. */
   'source-guard': [nic],
   /** Makes the switch port drop the node's ARP and IP packets, but not its poll frames. It works only in the simulator. */
@@ -494,7 +496,7 @@ function checkLossFault({ at, trunk, direction, forMs, everyMs }: LossFault, sur
 
 const CABLE_FAULTS: readonly Fault['fault'][] = [
   ...(['cut', 'drop', 'drop-vlan', 'flap', 'loss', 'delay', 'clog', 'saturate', 'small-frames'] as const),
-  ...(['corrupt', 'duplicate', 'reorder', 'bind-port', 'source-guard', 'filter-addresses'] as const),
+  ...(['corrupt', 'duplicate', 'reorder', 'bind-port', 'prune-source', 'source-guard', 'filter-addresses'] as const),
 ];
 
 /** Returns whether the fault acts on a cable or a switch port. A bond has none of its own. */

@@ -100,7 +100,15 @@ const topology = z.strictObject({
       name,
       z.record(
         z.string(),
-        z.strictObject({ ports: z.array(z.string()).min(1), kind: z.enum(['bond', 'lacp', 'team']).default('bond') }),
+        z.strictObject({
+          ports: z.array(z.string()).min(1),
+          kind: z.enum(['bond', 'lacp', 'team']).default('bond'),
+          /** The port to which an active-backup bond returns with its carrier. */
+          primary: z.string().optional(),
+          /** These apply to LACP. `hash` selects one of many ways to spread the traffic over the members. */
+          minLinks: z.number().int().min(1).optional(),
+          hash: z.number().int().min(0).optional(),
+        }),
       ),
     )
     .default({}),

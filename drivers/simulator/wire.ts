@@ -101,6 +101,8 @@ export interface Frame {
   etherType: number;
   /** The ID in the frame's IEEE 802.1Q tag, which is not part of `bytes`. */
   vlan?: number | undefined;
+  /** The LACP member on which the sender has put the frame. If it is absent, the bond chooses one. */
+  member?: string;
   /** The bytes of the whole frame. They are empty if `packet` or `datagram` describes the payload. */
   bytes: Uint8Array;
   packet?: Packet;

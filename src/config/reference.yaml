@@ -94,8 +94,8 @@ nets:
     #   host answers. Set this to `false` if a router answers for the virtual IPs with proxy ARP. Default: `true`.
     probeBeforeClaim: true
     # bondPorts: What baton does with the ports of a bond. `watch` tests each port and reports a bad one. `steer` also
-    #   changes the active port of an active-backup bond when no ping target answers through it. `ignore` tests the
-    #   bond only as a whole. Default: `watch`.
+    #   changes the active port of an active-backup bond when no ping target answers through it, and moves packages
+    #   off an LACP bond that has a dead member. `ignore` tests the bond only as a whole. Default: `watch`.
     bondPorts: watch
     # relay: Whether the nodes forward clients' packets to each other during a planned move. Set this to `false` if the
     #   network learns IP addresses from data packets. `drain` then has no effect. Default: `true`.

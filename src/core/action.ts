@@ -157,8 +157,9 @@ export type Action =
    * Sends one Ethernet frame, without FCS, on one NIC. If the frame is still queued at `until`, when the node's lease
    * expires, it is dropped. Rule G7 requires this check right before sending, because packet sockets bypass the
    * nftables rules that block virtual IPs. A probe of a ping target expires in the same way. `timedAt` is the timestamp in a link probe.
+   * `member` names the LACP member that sends the frame. Unless the driver listens on that port, the bond chooses one.
    */
-  | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms }
+  | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms; timedAt?: Ms; member?: string }
   /** Delivers the path tests' frames of this IP family as `frame-received`, from now until `forMs` have passed. */
   | { kind: 'receive-path-tests'; family: 4 | 6; forMs: Ms }
   /** Has the next `counters-read` list source addresses of the IP and ARP frames that the NIC receives until then. */

@@ -12,6 +12,7 @@ export interface KnownPort extends BondPortStatus {
   nets: string[];
   bond: string;
   mode: BondObservation['mode'];
+  minLinks?: number;
   attachment: Attachment | undefined;
 }
 
@@ -40,6 +41,7 @@ export function portsOfNode(status: NodeStatus, node: string = status.node): Kno
       nets,
       bond: bond?.name ?? name,
       mode: bond?.mode ?? 'other',
+      ...(bond?.minLinks && { minLinks: bond.minLinks }),
       attachment:
         status.nets
           .flatMap(({ quality }) => quality?.attachments?.[`${node}/${name}`] ?? [])

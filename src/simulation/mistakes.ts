@@ -27,7 +27,7 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
   ];
   return [
     ...findWrongCables(topology),
-    ...findSplitAggregates(topology),
+    ...findBondMistakes(topology),
     ...findMissingInterfaces(scenario),
     ...findUnknownCommandNodes(scenario),
     ...findTrafficWithoutLoad(scenario),
@@ -58,14 +58,26 @@ function findWrongCables({ switches, trunks, cables = [], nodes, clients }: Scen
   return found;
 }
 
-function findSplitAggregates({ nodes, lags }: Scenario['topology']): ScenarioMistake[] {
+function findBondMistakes({ nodes, lags, trunks }: Scenario['topology']): ScenarioMistake[] {
+  const describe = (
+    node: string,
+    { kind, ports, primary, minLinks, hash }: (typeof lags)[string][string],
+  ): string | null => {
+    if (primary !== undefined && (kind !== 'bond' || !ports.includes(primary)))
+      return '"primary" must name a port of an active-backup bond';
+    if (kind !== 'lacp') return (minLinks ?? hash) === undefined ? null : '"minLinks" and "hash" need "kind: lacp"';
+    const switches = [...new Set(ports.map((port) => nodes[node]?.[port]))];
+    const isPair =
+      switches.length === 2 && [switches, switches.toReversed()].some((it) => trunks.includes(it.join('-')));
+    return switches.length === 1 || isPair
+      ? null
+      : 'the ports of an LACP bond must be on one switch, or on two that a trunk joins';
+  };
   return Object.entries(lags).flatMap(([node, own]) =>
-    Object.entries(own)
-      .filter(([, { kind, ports }]) => kind === 'lacp' && new Set(ports.map((port) => nodes[node]?.[port])).size > 1)
-      .map(([name]) => ({
-        at: ['topology', 'lags', node, name],
-        text: 'the ports of an LACP bond must be on one switch',
-      })),
+    Object.entries(own).flatMap(([name, lag]) => {
+      const text = describe(node, lag);
+      return text === null ? [] : [{ at: ['topology', 'lags', node, name], text }];
+    }),
   );
 }
 

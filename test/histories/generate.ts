@@ -42,6 +42,27 @@ function generateSite(random: Random): Site {
   };
 }
 
+/** One seed in ten has bonds. The seed itself decides, so that the draws for all other seeds do not depend on it. */
+const hasBonds = (seed: number): boolean => seed % 10 === 7;
+
+function addBonds(random: Random, site: Site): Site {
+  const kind = pick(random, ['active-backup', 'lacp', 'mlag'] as const);
+  const details =
+    kind === 'active-backup'
+      ? {
+          primary: pick(random, ['eth0', 'eth1'] as const),
+          ...(chance(random, 0.5) && { prunesSource: true as const }),
+        }
+      : { hash: integer(random, 0, 15) };
+  const net = { ...site.settings?.net, ...(chance(random, 0.7) && { bondPorts: 'steer' }) };
+  return {
+    ...site,
+    nics: site.nics.includes('hb0') ? ['eth0', 'eth1', 'hb0'] : ['eth0', 'eth1'],
+    bond: { kind, ...details },
+    settings: { ...site.settings, net },
+  };
+}
+
 /** What a kind of fault may use. `node` and `nic` are a random node and one of its interfaces. */
 interface Occasion {
   random: Random;
@@ -112,6 +133,18 @@ function sharedPart(occasion: Occasion): TimedFault[] {
   return perhapsRepaired(occasion, pick(random, faults));
 }
 
+/** A port keeps its carrier and drops data, a switch is cut off, or one that reboots gives a carrier before it forwards. */
+function bondFault(occasion: Occasion): TimedFault[] {
+  const { random, site, node, fromMs } = occasion;
+  if (site.bond?.kind === 'lacp' || chance(random, 0.4))
+    return onNode(occasion, `drop ${pick(random, ['both', 'in', 'out'])} ${node}.${pick(random, ['eth0', 'eth1'])}`);
+  if (site.bond?.kind === 'mlag' || chance(random, 0.5)) return perhapsRepaired(occasion, 'trunk left-right');
+  return [
+    { text: 'switch-off right', fromMs, repairedMs: fromMs + 2000 },
+    { text: 'switch-mute right', fromMs: fromMs + 1000, repairedMs: fromMs + integer(random, 5000, 20_000) },
+  ];
+}
+
 const FAULT_KINDS: readonly ((occasion: Occasion) => TimedFault[])[] = [
   // Links that work part of the time cause the optional moves, and a lone boot has rules of its own, so they count twice.
   flappingLink,
@@ -140,7 +173,7 @@ function conflict(a: TimedFault, b: TimedFault): boolean {
 
 export function generateHistory(seed: number): History {
   const random = new Random(seed);
-  const site = generateSite(random);
+  const site = hasBonds(seed) ? addBonds(random, generateSite(random)) : generateSite(random);
   const nodes = nodesOf(site);
   const faults: TimedFault[] = [];
   // A standby node can have a fault for months before anything depends on it.
@@ -149,9 +182,13 @@ export function generateHistory(seed: number): History {
     const node = pick(random, nodes.slice(1));
     faults.push({ text: blockedService(random, node), node, fromMs: START_MS });
   }
+  if (site.bond) {
+    const fromMs = integer(random, START_MS + 1000, LAST_FAULT_MS);
+    faults.push(...bondFault({ random, site, node: pick(random, nodes), nic: 'eth0', fromMs }));
+  }
   const kinds = shuffled(random, FAULT_KINDS).slice(0, integer(random, 2, 3));
   // Only a move reveals such a fault, so the active node often gets a reason for an optional one.
-  if (hasFaultyStandby && chance(random, 0.6)) {
+  if (hasFaultyStandby && !site.bond && chance(random, 0.6)) {
     const occasion = { random, site, node: nodes[0]!, nic: 'eth0', fromMs: integer(random, 9000, 14_000) } as const;
     faults.push(...pick(random, [flappingLink, flappingLink, lossyLink])(occasion));
   }

@@ -13,6 +13,8 @@ export interface Site {
   /** What is wrong with the standby ports from the start. */
   standbyPorts?: 'other-vlan' | 'filtered';
   suppressesArp?: true;
+  /** Makes `eth0` and `eth1` the ports of a bond. With `lacp`, both are on the left switch. With `mlag`, the two switches share them. */
+  bond?: { kind: 'active-backup' | 'lacp' | 'mlag'; primary?: NicName; hash?: number; prunesSource?: true };
   /** The LAN also has IPv6, and the package an IPv6 address there. */
   hasIpv6?: true;
   /** The number of virtual IPs on each client network. The default is one. */
@@ -165,18 +167,25 @@ function lanAddresses({ hasIpv6 }: Site, number: number): string[] {
   return [`10.77.0.${number}/24`, ...(hasIpv6 ? [`fd77::${number}/64`] : [])];
 }
 
+function bondOf({ kind, primary, hash }: NonNullable<Site['bond']>): object {
+  return { ports: ['eth0', 'eth1'], ...(kind === 'active-backup' ? { primary } : { kind: 'lacp', hash }) };
+}
+
 function topologyOf(site: Site): object {
   const host = (number: number, probes: string[] = []): object => ({
     switch: 'left',
     addresses: lanAddresses(site, number),
     probes,
   });
-  const route = isGateway(site) ? 'default via 203.0.113.254 dev wan0' : 'default via 10.77.0.254 dev eth0';
+  const lanNic = site.bond ? 'bond0' : 'eth0';
+  const route = isGateway(site) ? 'default via 203.0.113.254 dev wan0' : `default via 10.77.0.254 dev ${lanNic}`;
+  const switchOf = (nic: NicName): string => SWITCHES[nic === 'eth1' && site.bond?.kind === 'lacp' ? 'eth0' : nic];
   const forEachNode = (value: unknown): object => Object.fromEntries(nodesOf(site).map((node) => [node, value]));
   return {
     switches: site.nics.map((nic) => SWITCHES[nic]),
     trunks: hasTrunk(site) ? ['left-right'] : [],
-    nodes: forEachNode(Object.fromEntries(site.nics.map((nic) => [nic, SWITCHES[nic]]))),
+    nodes: forEachNode(Object.fromEntries(site.nics.map((nic) => [nic, switchOf(nic)]))),
+    ...(site.bond && { lags: forEachNode({ bond0: bondOf(site.bond) }) }),
     routes: forEachNode([route]),
     clients: {
       client: host(50, site.hasIpv6 ? [VIRTUAL_IP, VIRTUAL_IPV6] : [VIRTUAL_IP]),
@@ -191,8 +200,11 @@ function topologyOf(site: Site): object {
 
 function clusterOf(site: Site): object {
   const { nics, quorum, virtualIps = 1, settings = {} } = site;
+  const lanNics = site.bond
+    ? { primary: 'bond0' }
+    : { primary: 'eth0', ...(nics.includes('eth1') && { standby: ['eth1'] }) };
   const netsOfNode = (number: number): object => ({
-    lan: { primary: 'eth0', address: lanAddresses(site, number), ...(nics.includes('eth1') && { standby: ['eth1'] }) },
+    lan: { ...lanNics, address: lanAddresses(site, number) },
     ...(nics.includes('hb0') && { private: { primary: 'hb0', address: `10.78.0.${number}/24` } }),
     ...(isGateway(site) && { wan: { primary: 'wan0', address: `203.0.113.${number}/24` } }),
   });
@@ -218,6 +230,9 @@ function clusterOf(site: Site): object {
 /** Returns the keys of a scenario that describe the site. */
 export function scenarioKeysOf(site: Site): object {
   const before = [
+    ...(site.bond?.prunesSource
+      ? nodesOf(site).flatMap((node) => [`prune-source ${node}.eth0`, `prune-source ${node}.eth1`])
+      : []),
     ...(site.standbyPorts === 'filtered' ? nodesOf(site).map((node) => `filter-addresses ${node}.eth1`) : []),
     ...(site.suppressesArp
       ? site.nics.filter((nic) => nic !== 'hb0').map((nic) => `suppress-arp ${SWITCHES[nic]}`)

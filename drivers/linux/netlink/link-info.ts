@@ -17,6 +17,7 @@ const IFLA_INFO_SLAVE_DATA = 5;
 const IFLA_BOND_MODE = 1;
 const IFLA_BOND_ACTIVE_SLAVE = 2;
 const IFLA_BOND_ARP_INTERVAL = 7;
+const IFLA_BOND_MIN_LINKS = 18;
 const IFLA_BOND_AD_INFO = 23;
 const IFLA_BOND_AD_INFO_AGGREGATOR = 1;
 const IFLA_BOND_SLAVE_STATE = 1;
@@ -34,7 +35,7 @@ const ETH_P_8021AD = Buffer.of(0x88, 0xa8);
 
 export interface LinkInfo {
   kind?: string;
-  bond?: Pick<BondObservation, 'mode' | 'hasArpMonitor'>;
+  bond?: Pick<BondObservation, 'mode' | 'hasArpMonitor' | 'minLinks'>;
   /** The link's state in its bond. The field is set only for bond ports. */
   bondPort?: 'active' | 'backup' | 'down';
   /** The ID of an LACP port's aggregator, or of an LACP bond's active one. */
@@ -77,7 +78,11 @@ function decodeBond(data: Attributes): LinkInfo {
   // The same interval drives the monitor's neighbor solicitations.
   const hasArpMonitor = (readU32Attribute(data.get(IFLA_BOND_ARP_INTERVAL)) ?? 0) > 0;
   const aggregator = shortOf(nested(data.get(IFLA_BOND_AD_INFO)).get(IFLA_BOND_AD_INFO_AGGREGATOR));
-  return { bond: { mode, hasArpMonitor }, ...(aggregator && { aggregator }) };
+  const minLinks = readU32Attribute(data.get(IFLA_BOND_MIN_LINKS)) ?? 0;
+  return {
+    bond: { mode, hasArpMonitor, ...(mode === 'lacp' && minLinks > 1 && { minLinks }) },
+    ...(aggregator && { aggregator }),
+  };
 }
 
 function decodeVlan(data: Attributes): LinkInfo {

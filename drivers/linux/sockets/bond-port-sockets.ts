@@ -30,7 +30,7 @@ const VLAN_TAG_AT = 12;
 
 export interface BondPortsListener {
   take: (input: PortFrameInput) => void;
-  send: (ifindex: number, bytes: Uint8Array) => void;
+  send: (ifindex: number, bytes: Uint8Array, until?: Ms) => void;
   /** Requests a new observation of these NICs. */
   observe: (nics: string[]) => void;
   drop: (reason: string) => void;
@@ -79,13 +79,23 @@ export class BondPortSockets {
     this.#updateSockets();
   }
 
-  send(nic: string, port: string, bytes: Uint8Array): void {
+  canSend(nic: string, port: string): boolean {
+    return this.#findOutlet(nic, port) !== undefined;
+  }
+
+  /** The frame is dropped if it is still queued at `until`. */
+  send(nic: string, port: string, bytes: Uint8Array, until?: Ms): void {
+    const outlet = this.#findOutlet(nic, port);
+    if (outlet === undefined) this.#listener.drop('port-unwatched');
+    else this.#listener.send(outlet.ifindex, withVlanTag(bytes, outlet.vlan), until);
+  }
+
+  #findOutlet(nic: string, port: string): { ifindex: number; vlan: number } | undefined {
     const ifindex = this.#observed.get(nic)?.portIfindexes?.[port] ?? 0;
     const open = this.#open.get(ifindex);
     // One frame from a backup port would divert all of the bond's traffic to it.
     const user = open?.mode === 'lacp' ? open.users.find((it) => it.nic === nic) : undefined;
-    if (user === undefined) this.#listener.drop('port-unwatched');
-    else this.#listener.send(ifindex, withVlanTag(bytes, user.vlan));
+    return user && { ifindex, vlan: user.vlan };
   }
 
   /** Delivers the waiting frames. After the time `until`, each socket delivers only one batch. */

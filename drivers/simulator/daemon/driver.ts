@@ -270,7 +270,7 @@ export class SimulatorDriver implements Driver {
       switch (action.kind) {
         case 'send-frame':
           if (action.until !== undefined && this.now() >= action.until) break;
-          this.#options.host.nics.get(action.nic)?.transmitBytes(action.bytes);
+          this.#options.host.nics.get(action.nic)?.transmitBytes(action.bytes, action.member);
           break;
         case 'receive-path-tests':
           this.#pathTestsUntil.set(PATH_TEST_IP[action.family].etherType, this.now() + action.forMs);

@@ -57,6 +57,13 @@ function nicAt(network: Network, at: NicRef): { host: Host; nic: Nic } {
   return { host, nic: getOrThrow(host.nics, at.nic, `interface on ${at.node}`) };
 }
 
+/** The ports of a bond have the bond's MAC address. */
+function macAt(network: Network, at: NicRef): string {
+  const { nics } = getOrThrow(network.hosts, at.node, 'node');
+  const bond = [...nics.values()].find(({ lag }) => lag?.ports.some(({ name }) => name === at.nic));
+  return (bond ?? nicAt(network, at).nic).mac;
+}
+
 export function injectFault(network: Network, fault: Fault): HealFault | null {
   if (isReachabilityFault(fault)) return injectReachabilityFault(network, fault);
   switch (fault.fault) {
@@ -68,10 +75,13 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       return dropVlan(network, fault);
     case 'bind-port': {
       const cable = cableAt(network, fault.at);
-      const { nics } = getOrThrow(network.hosts, fault.at.node, 'node');
-      const bond = [...nics.values()].find(({ lag }) => lag?.ports.some(({ name }) => name === fault.at.nic));
-      cable.bound = (bond ?? nicAt(network, fault.at).nic).mac;
+      cable.bound = macAt(network, fault.at);
       return () => (cable.bound = null);
+    }
+    case 'prune-source': {
+      const cable = cableAt(network, fault.at);
+      cable.prunedSource = macAt(network, fault.at);
+      return () => (cable.prunedSource = null);
     }
     case 'source-guard': {
       const cable = cableAt(network, fault.at);

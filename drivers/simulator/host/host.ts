@@ -11,10 +11,10 @@ import { Cable, type CableEnd } from '../network/cable.js';
 import { SimulatedFirewallGate } from '../kernel/gate.js';
 import { HostClock } from './host-clock.js';
 import { SimulatedKeeper } from './keeper.js';
-import { SimulatedBond } from '../kernel/lag.js';
+import { SimulatedBond, type BondSettings } from '../kernel/lag.js';
 import { NeighbourTable } from '../kernel/neighbours.js';
 import { Macvlan } from '../kernel/macvlan.js';
-import { IFA_F, Nic, type LagKind } from '../kernel/nic.js';
+import { IFA_F, Nic } from '../kernel/nic.js';
 import type { Random } from '../random.js';
 import { Routes } from '../kernel/routes.js';
 import { SimulatedCheckedServices } from './services.js';
@@ -160,11 +160,11 @@ export class Host {
     name: string,
     mac: string,
     ends: Readonly<Record<string, CableEnd & { cable: Cable | undefined }>>,
-    kind: LagKind,
+    settings: BondSettings,
   ): Nic {
     const nic = new Nic(this, name, this.#nextIfindex++, mac, false);
     this.nics.set(name, nic);
-    nic.lag = new SimulatedBond(nic, Object.keys(ends), kind);
+    nic.lag = new SimulatedBond(nic, Object.keys(ends), settings);
     for (const port of nic.lag.ports) {
       const end = ends[port.name]!;
       port.cable = new Cable(this.sim, `${this.name}.${port.name}`, port, end);

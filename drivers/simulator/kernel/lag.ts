@@ -43,16 +43,31 @@ export class BondPort implements CableEnd {
   }
 }
 
+export interface BondSettings {
+  kind: LagKind;
+  /** The port that becomes active whenever its carrier returns. */
+  primary?: string | undefined;
+  minLinks?: number | undefined;
+  hash?: number | undefined;
+}
+
 export class SimulatedBond {
   readonly nic: Nic;
   readonly ports: readonly BondPort[];
   readonly kind: LagKind;
+  readonly minLinks: number;
+  readonly #primary: BondPort | undefined;
+  readonly #hash: number;
+  #hadPrimary = false;
   #active: BondPort | null = null;
 
-  constructor(nic: Nic, ports: readonly string[], kind: LagKind) {
+  constructor(nic: Nic, ports: readonly string[], { kind, primary, minLinks = 1, hash = 0 }: BondSettings) {
     this.kind = kind;
+    this.minLinks = minLinks;
+    this.#hash = hash;
     this.nic = nic;
     this.ports = ports.map((name) => new BondPort(this, name));
+    this.#primary = this.ports.find(({ name }) => name === primary);
   }
 
   isActive(port: BondPort): boolean {
@@ -60,10 +75,9 @@ export class SimulatedBond {
   }
 
   outletFor(frame: Frame): BondPort | undefined {
-    return chooseMember(
-      this.ports.filter((port) => this.isActive(port)),
-      frame,
-    );
+    const active = this.ports.filter((port) => this.isActive(port));
+    const named = active.find(({ name, listeners }) => name === frame.member && listeners.has(frame.vlan));
+    return named ?? chooseMember(active, frame, this.#hash);
   }
 
   /** Sets `active_slave`. The kernel refuses a port without a carrier. */
@@ -98,7 +112,9 @@ export class SimulatedBond {
   #choose(): void {
     const before = this.#active;
     if (!before?.carrier) this.#active = this.ports.find((port) => port.carrier) ?? null;
-    const carrier = this.#active !== null;
+    if (this.#primary?.carrier && !this.#hadPrimary) this.#active = this.#primary;
+    this.#hadPrimary = this.#primary?.carrier === true;
+    const carrier = this.ports.filter((port) => port.carrier).length >= this.minLinks;
     if (carrier !== this.nic.carrier) this.nic.carrierChanged(carrier);
     else if (this.#active !== before) this.#announce();
     this.#notifyChanged();

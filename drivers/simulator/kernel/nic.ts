@@ -58,6 +58,7 @@ export type LagKind = 'bond' | 'lacp' | 'team';
 interface Bond {
   readonly ports: readonly BondPort[];
   readonly kind: LagKind;
+  readonly minLinks: number;
   isActive(port: BondPort): boolean;
   outletFor(frame: Frame): BondPort | undefined;
   activate(port: string): void;
@@ -206,13 +207,19 @@ export class Nic implements CableEnd {
   }
 
   /** Transmits one raw frame, unless baton's nftables rules block it. */
-  transmitBytes(bytes: Uint8Array): void {
+  transmitBytes(bytes: Uint8Array, member?: string): void {
     if (!this.host.gate.allowsEgress(this.name, bytes)) return;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     const { onSpoken } = this.host.sim;
     if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6))
       onSpoken(this.host.name, bytes);
-    this.transmit({ destination: readMac(bytes, 0), source: readMac(bytes, 6), etherType, bytes });
+    this.transmit({
+      destination: readMac(bytes, 0),
+      source: readMac(bytes, 6),
+      etherType,
+      bytes,
+      ...(member && { member }),
+    });
   }
 
   receive(frame: Frame, hops: number): void {

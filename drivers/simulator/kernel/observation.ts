@@ -50,7 +50,17 @@ function lagOf(nic: Nic): Pick<NicObservation, 'ports' | 'bond'> {
   if (lag === undefined) return {};
   if (lag.kind === 'team') return { ports: lag.observed() };
   const mode = lag.kind === 'lacp' ? 'lacp' : 'active-backup';
-  return { ports: lag.observed(), bond: { name, mode, hasArpMonitor: false, ...(nic.vlan && { vlan: nic.vlan.id }) } };
+  const { minLinks } = lag;
+  return {
+    ports: lag.observed(),
+    bond: {
+      name,
+      mode,
+      hasArpMonitor: false,
+      ...(minLinks > 1 && { minLinks }),
+      ...(nic.vlan && { vlan: nic.vlan.id }),
+    },
+  };
 }
 
 function kindOf(nic: Nic): { kind?: string; below?: string } {

@@ -92,24 +92,34 @@ export class Bridge {
     if (!this.#powered || this.#mute) return;
     if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX)
       this.#recording.push(frame);
-    this.#learn(tableKey(frame.source, frame.vlan), port);
+    const key = tableKey(frame.source, frame.vlan);
+    this.#learn(key, this.#sharedAggregateOf(port, frame) ?? port);
+    for (const twin of port.twins) if (twin.hasLinkedMember) twin.bridge.#learn(key, twin);
     if (frame.destination.startsWith(LINK_LOCAL_GROUP)) return;
     const reply = this.suppression?.answer(port, frame);
     if (reply) return port.send({ ...reply, vlan: frame.vlan }, hops);
     const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination, frame.vlan);
     if (known === port) return;
-    if (known?.aggregate) return this.#sendToAggregate(known.aggregate, frame, hops);
+    if (known?.aggregate) return this.#sendToAggregate(port, known, frame, hops);
     if (known) return known.send(frame, hops);
     for (const other of this.ports) {
       if (other === port) continue;
       if (other.aggregate === null) other.send(frame, hops);
-      else if (other === other.aggregate[0]) this.#sendToAggregate(other.aggregate, frame, hops);
+      else if (other === other.aggregate[0]) this.#sendToAggregate(port, other, frame, hops);
     }
   }
 
-  #sendToAggregate(aggregate: readonly Port[], frame: Frame, hops: number): void {
-    const linked = aggregate.filter(({ cable }) => cable?.carrier);
-    const member = chooseMember(linked, frame);
+  /** Returns this switch's part of the shared aggregate on which the switch beyond the trunk has received the frame. */
+  #sharedAggregateOf({ leadsTo }: Port, { source, vlan }: Frame): Port | undefined {
+    return leadsTo?.lookupPort(source, vlan)?.twins.find((twin) => twin.bridge === this && twin.hasLinkedMember);
+  }
+
+  #sendToAggregate(from: Port, to: Port, frame: Frame, hops: number): void {
+    // The switch beyond the trunk has delivered the frame through its own members.
+    if (to.twins.some((twin) => twin.bridge === from.leadsTo && twin.hasLinkedMember)) return;
+    const linked = to.aggregate!.filter(({ cable }) => cable?.carrier);
+    // A switch's hash is independent of the host's.
+    const member = chooseMember(linked, frame, -to.hash);
     member?.send(frame, hops);
   }
 
@@ -147,6 +157,11 @@ export class Port implements CableEnd {
   cable: Cable | undefined;
   /** The members of this port's LACP aggregate. The first stands for them all in the MAC table. */
   aggregate: readonly Port[] | null = null;
+  hash = 0;
+  /** The ports that stand for the same aggregate on other switches (MLAG). */
+  twins: readonly Port[] = [];
+  /** The switch at the other end of a trunk. */
+  leadsTo: Bridge | undefined;
   /** The VLAN of the untagged frames. It is undefined for the switch's default VLAN. */
   untaggedVlan: number | undefined;
   /** The VLANs whose frames leave the port with their tag. */
@@ -154,6 +169,10 @@ export class Port implements CableEnd {
 
   constructor(bridge: Bridge) {
     this.bridge = bridge;
+  }
+
+  get hasLinkedMember(): boolean {
+    return this.aggregate?.some(({ cable }) => cable?.carrier) === true;
   }
 
   powered(): boolean {
@@ -181,6 +200,15 @@ export class Port implements CableEnd {
   }
 }
 
+/** Makes the ports one LACP aggregate. If they are on two switches, each delivers only through its own members (MLAG). */
+export function formAggregate(ports: readonly Port[], hash: number): void {
+  for (const port of ports) port.aggregate = ports.filter(({ bridge }) => bridge === port.bridge);
+  for (const port of ports) {
+    port.hash = hash;
+    port.twins = ports.filter((it) => it.bridge !== port.bridge && it === it.aggregate![0]);
+  }
+}
+
 /** Connects two bridges with a trunk cable. It carries every VLAN, or only `onlyVlan` of the left bridge, without a tag. */
 export function connectBridgesWithTrunk(
   sim: SimulationEnvironment,
@@ -192,6 +220,8 @@ export function connectBridgesWithTrunk(
   const other = right.port();
   if (onlyVlan === undefined) leftPort.taggedVlans = other.taggedVlans = 'all';
   leftPort.untaggedVlan = onlyVlan;
+  leftPort.leadsTo = right;
+  other.leadsTo = left;
   const cable = new Cable(sim, `${left.name}-${right.name}`, leftPort, other);
   leftPort.cable = cable;
   other.cable = cable;

@@ -48,6 +48,8 @@ export class Cable {
   readonly droppedVlans = new Set<{ id: number; towards: EndIndex }>();
   /** Injected fault: only frames with this source MAC pass toward end 1. If it is null, all frames pass. */
   bound: string | null = null;
+  /** Injected fault: frames with this source MAC are dropped toward end 0. */
+  prunedSource: string | null = null;
   /** Injected fault: whether frames toward end 1 are dropped if they have another host's source IP address. */
   guardsSources = false;
   /** Injected fault: whether ARP and IP packets toward end 1 are dropped. */
@@ -184,6 +186,7 @@ export class Cable {
     if (frame.vlan !== undefined && [...this.droppedVlans].some((it) => it.id === frame.vlan && it.towards === towards))
       return;
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
+    if (towards === 0 && frame.source === this.prunedSource) return;
     if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
     if (towards === 1 && this.filtersAddresses && frame.etherType !== ETHERTYPE_POLL) return;
     if (frameLength(frame) > this.longest) return;

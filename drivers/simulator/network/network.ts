@@ -11,7 +11,7 @@ import { parseRoute } from '../../route-text.js';
 import { addAddress } from '../kernel/addresses.js';
 import { arbiterHosts } from '../../../src/core/configured/arbiter-location.js';
 import { Arbiter } from '../arbiter/arbiter.js';
-import { Bridge, connectBridgesWithTrunk, type Port } from './bridge.js';
+import { Bridge, connectBridgesWithTrunk, formAggregate, type Port } from './bridge.js';
 import type { Cable } from './cable.js';
 import { Client, CLIENT_NIC } from '../clients/client.js';
 import type { Daemon } from '../daemon/daemon.js';
@@ -116,8 +116,12 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   const ports = Object.values(own).flatMap((lag) => lag.ports);
   for (const [i, [lag, made]] of Object.entries(own).entries()) {
     const ends = made.ports.map((nic) => [nic, portOf(network, host, nic, nodes[name]![nic]!)] as const);
-    host.bond(lag, `02:ba:70:02:${hex(n + 1)}:${hex(i)}`, Object.fromEntries(ends), made.kind);
-    if (made.kind === 'lacp') for (const [, port] of ends) port.aggregate = ends.map(([, member]) => member);
+    host.bond(lag, `02:ba:70:02:${hex(n + 1)}:${hex(i)}`, Object.fromEntries(ends), made);
+    if (made.kind === 'lacp')
+      formAggregate(
+        ends.map(([, port]) => port),
+        made.hash ?? 0,
+      );
   }
   for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries()) {
     if (!ports.includes(nic)) plug(network, host, nic, to, `02:ba:70:00:${hex(n + 1)}:${hex(i)}`, cards === 'physical');

@@ -60,6 +60,10 @@ class StatePort {
     return monitor.isAliveWithoutHeartbeats(this.#env, this.#state, node, now);
   }
 
+  isReplacedByCleanBond(node: string): boolean {
+    return monitor.isReplacedByCleanBond(this.#state, node);
+  }
+
   peerReachesNoTarget(node: string): boolean {
     return monitor.peerReachesNoTarget(this.#state, node);
   }

@@ -98,6 +98,7 @@ export { effectivePriority, weightedChecks } from './checks/priority.js';
 export type { PackageCheckResult } from '../wire/check-report.js';
 export {
   isAliveWithoutHeartbeats,
+  isReplacedByCleanBond,
   peerPresence,
   peerReachesNoTarget,
   setOwnPresence,

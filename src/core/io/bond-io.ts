@@ -6,6 +6,8 @@ export interface BondObservation {
   mode: 'active-backup' | 'lacp' | 'other';
   /** Whether the bonding driver tests the ports itself, by ARP or NDP. */
   hasArpMonitor: boolean;
+  /** The number of members without which an LACP bond goes down (`min_links`). It is absent if one is enough. */
+  minLinks?: number;
   /** The VLAN tag that the NIC's frames have on the ports. It is absent if they have none. */
   vlan?: number;
   /** Set if the driver cannot listen on the ports, because it does not know that tag or cannot open a socket. */

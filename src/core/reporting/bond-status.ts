@@ -9,7 +9,7 @@ export type PortFault =
   | 'not-aggregated'
   /** A backup port no longer receives the polls of its own node, or an LACP member misses frames that were sent to the bond. */
   | 'deaf'
-  /** The frames of an LACP member reach neither a peer nor a ping target, although those of another member do. */
+  /** The frames of an LACP member reach no ping target, or without one no peer, although those of another member do. */
   | 'mute'
   /** No ping target answered while the port was active, and another port is better connected. */
   | 'unreachable';
@@ -34,6 +34,6 @@ export interface BondStatus extends BondObservation {
 }
 
 /** What a node tells its peers about a bond. */
-export interface SharedBond extends Pick<BondObservation, 'name' | 'mode'> {
+export interface SharedBond extends Pick<BondObservation, 'name' | 'mode' | 'minLinks'> {
   members: BondPortStatus[];
 }

@@ -89,11 +89,12 @@ function isDeviceName(value: unknown): value is string {
 
 function readBond(value: unknown): SharedBond | null {
   if (!isRecord(value)) return null;
-  const { name, mode, members } = value;
+  const { name, mode, minLinks, members } = value;
   if (!isDeviceName(name) || !Array.isArray(members)) return null;
   return {
     name,
     mode: oneOf(mode, ['active-backup', 'lacp']) ?? 'other',
+    ...(typeof minLinks === 'number' && Number.isSafeInteger(minLinks) && minLinks > 1 && { minLinks }),
     members: members.flatMap((it) => readMember(it) ?? []),
   };
 }

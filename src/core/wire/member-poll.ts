@@ -7,6 +7,7 @@
  *   38  sender: node, NIC                                               2 strings
  *    .  number of the sending member · members · proven members         1 · 2 · 2
  *    .  heard: count 1, each node string · NIC string · members 2
+ *    .  flags, which version 0.8.0 neither sends nor reads               1
  *
  * The ports of a bond are numbered in the order of their names, and a set of members has one bit for each.
  */
@@ -22,6 +23,8 @@ export const MEMBER_PING_ID = 0xba70;
 export const MEMBERS_MAX = 16;
 
 const BODY_OFFSET = 24;
+const FLAG_SERVING = 1;
+const FLAG_CLEAN = 2;
 
 export interface MemberPoll {
   incarnation: string;
@@ -34,6 +37,10 @@ export interface MemberPoll {
   proven: number[];
   /** The members of other bonds from which the sender's bond receives polls. */
   heard: { node: string; nic: string; members: number[] }[];
+  /** Whether the sender's node runs a package, reaches a ping target, and knows of no peer with a better bond. */
+  isServing: boolean;
+  /** Whether every member is known to send, and none is under suspicion. */
+  isClean: boolean;
 }
 
 const toBits = (members: readonly number[]): number => members.reduce((bits, member) => bits | (1 << member), 0);
@@ -53,13 +60,14 @@ export function encodeMemberPoll(poll: MemberPoll, envelope: Omit<FrameEnvelope,
   const countAt = writer.at++;
   let count = 0;
   for (const { node, nic, members } of poll.heard) {
-    if (writer.room < node.length + nic.length + 4) break;
+    if (writer.room < node.length + nic.length + 5) break;
     writer.text(node);
     writer.text(nic);
     writer.number(toBits(members), 2);
     count++;
   }
   writer.bytes[countAt] = count;
+  writer.number((poll.isServing ? FLAG_SERVING : 0) | (poll.isClean ? FLAG_CLEAN : 0), 1);
   return sealFrame(writer, seal, key);
 }
 
@@ -73,7 +81,7 @@ export function decodeMemberPoll(
   const opened = authenticateFrame(bytes, MEMBER_POLL_VERSION, tag, seal, keys);
   if (typeof opened === 'string') return opened;
   const reader = new FieldReader(bytes, BODY_OFFSET, opened.end);
-  const poll: MemberPoll = {
+  const poll: Omit<MemberPoll, 'isServing' | 'isClean'> = {
     incarnation: reader.incarnation(),
     round: reader.number(6),
     node: reader.text(),
@@ -85,5 +93,7 @@ export function decodeMemberPoll(
   };
   for (let left = reader.number(1); left > 0 && !reader.broken; left--)
     poll.heard.push({ node: reader.text(), nic: reader.text(), members: fromBits(reader.number(2)) });
-  return reader.broken || !poll.members.includes(poll.member) ? 'poll-malformed' : poll;
+  if (reader.broken || !poll.members.includes(poll.member)) return 'poll-malformed';
+  const flags = reader.at < opened.end ? reader.number(1) : 0;
+  return { ...poll, isServing: (flags & FLAG_SERVING) !== 0, isClean: (flags & FLAG_CLEAN) !== 0 };
 }

@@ -61,7 +61,10 @@ function hasNetworkOutage(status: NodeStatus, node: string): boolean {
   );
 }
 
-function adviseOnPort({ node, nic, bond, mode, state, reason }: KnownPort, ports: readonly KnownPort[]): Advice {
+function adviseOnPort(
+  { node, nic, bond, mode, state, reason, minLinks = 1 }: KnownPort,
+  ports: readonly KnownPort[],
+): Advice {
   const action = `Check the cable and the switch port of ${nic}, including its VLANs and the uplink of the switch.`;
   const activate = (port: string): string => `ip link set ${bond} type bond active_slave ${port}`;
   if (state === 'down')
@@ -82,6 +85,10 @@ function adviseOnPort({ node, nic, bond, mode, state, reason }: KnownPort, ports
   );
   const other = usable.find(({ health }) => health === 'up') ?? usable[0];
   if (other === undefined) return { action: `${bond} has no other working port, so leave ${nic} up. ${action}` };
+  if (new Set(usable.map((it) => it.nic)).size < minLinks)
+    return {
+      action: `Leave ${nic} up, because ${bond} has min_links ${minLinks}, and goes down as a whole with fewer ports. ${action}`,
+    };
   const fix =
     mode === 'lacp'
       ? { command: `ip link set ${nic} down`, condition: 'To move all traffic to the other ports' }

@@ -7,7 +7,7 @@ const REASONS: Record<NonNullable<BondPortStatus['reason']>, string> = {
   deaf: 'it has a carrier, but does not receive the frames that are sent to it',
   mute: 'it has a carrier, but the frames that it sends do not arrive',
   unreachable: 'it has a carrier, but no ping target answered through it',
-  unheard: 'it has never received a poll frame from its own node',
+  unheard: 'it has never received a poll frame',
 };
 
 /** Returns a clause with a leading colon, or nothing if the reason is absent or comes from a later version. */

@@ -64,6 +64,7 @@ export class FakeHealth implements HealthPort {
   /** The poll frames of these tests are those of a peer that reports nothing about itself. */
   peerPresence = () => ({ isNewcomer: false, isServing: false });
   isAliveWithoutHeartbeats = (node: string) => this.frames && this.peers[node]?.health !== 'alive';
+  isReplacedByCleanBond = () => false;
   peerReachesNoTarget = () => false;
   clientReachability = () => this.reach;
   checkResultOnNode = () => null;

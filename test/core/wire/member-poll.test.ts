@@ -17,12 +17,16 @@ const SHORTEST = {
   members: [0],
   proven: [],
   heard: [],
+  isServing: false,
+  isClean: false,
 };
 const POLL = {
   ...SHORTEST,
   member: 15,
   members: [0, 15],
   proven: [15],
+  isServing: true,
+  isClean: true,
   heard: [{ node: 'beta', nic: 'bond0.7', members: [1] }],
 };
 

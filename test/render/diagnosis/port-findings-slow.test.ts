@@ -32,6 +32,15 @@ test('both nodes name a dead LACP member until it is repaired', async () => {
   for (const node of ['alpha', 'beta']) expect(diagnose(status(node))).toEqual([]);
 });
 
+test('no node advises taking down a member that min_links needs', async () => {
+  const { play, status } = await startBondedPair('lacp-member-dead', { bond: { minLinks: 2 } });
+  await play('drop both alpha.eth1', 'wait 8');
+  for (const node of ['alpha', 'beta']) {
+    const [problem] = diagnose(status(node));
+    expect([problem!.fix, problem!.action]).toEqual([undefined, expect.stringContaining('min_links 2')]);
+  }
+});
+
 test('a member that drops the heartbeats explains the silence of a running peer, but not of a dead one', async () => {
   const { play, status } = await startBondedPair('lacp-member-dead');
   await play('drop both alpha.eth0', 'wait 8');

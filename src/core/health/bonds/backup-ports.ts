@@ -1,7 +1,8 @@
 /**
  * Judges the ports of an active-backup bond. The network floods this node's polls, so a backup port that receives them is
  * connected to the same network as the active one. A backup port never sends, because the switches would learn the bond's MAC
- * address there. One that only cannot send is therefore not noticed.
+ * address there. One that only cannot send is therefore not noticed. Some cards discard frames with their own source address, so
+ * a peer's poll that reaches both ports is as good as one of this node.
  */
 import type { Ms } from '../../input.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
@@ -37,9 +38,12 @@ export function recordBackupFrame(
   if (readEtherType(bytes) !== ETHERTYPE_POLL || bytes[14] !== POLL_VERSION) return;
   const poll = decodePoll(bytes, state.clusterTag, env.seal, acceptedKeys(state));
   if (typeof poll === 'string' || poll.kind === 'answer' || poll.net !== nic.net) return;
+  // `nicKey` caches its results forever, so it must not see names that the configuration lacks.
+  if (!(`${poll.node}/${poll.nic}` in state.netOf)) return;
   const reception = receptionOf(port);
   if (poll.node !== env.self.name) {
     reception.otherAt = now;
+    if (isRecent(context, nic.hears[nicKey(poll.node, poll.nic)]?.at)) recordSharedPoll(context, nic, port);
     if (poll.rows[0]?.target !== 'answers') return;
     const run = reception.targetReports;
     reception.targetReports = { since: run && now - run.at < portWindowMs(context) ? run.since : now, at: now };
@@ -48,7 +52,28 @@ export function recordBackupFrame(
   if (poll.incarnation !== env.incarnation || poll.round <= (reception.local[poll.nic]?.round ?? 0)) return;
   reception.local[poll.nic] = { round: poll.round, at: now };
   if (poll.nic !== nic.nic) reception.otherAt = now;
+  else delete nic.bond.hearsOnlyPeers?.[port.name];
   for (const { name } of [port, ...portsInRole(nic.bond, 'active')]) nic.bond.pollsPass[name] = true;
+}
+
+function recordSharedPoll(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): void {
+  receptionOf(port).sharedAt = context.now;
+  if (!missesPollsOf(context, nic, port)) return;
+  (nic.bond.hearsOnlyPeers ??= {})[port.name] = true;
+  nic.bond.pollsPass[port.name] = true;
+}
+
+function isRecent(context: HealthContextWithoutActions, at: Ms = NEVER): boolean {
+  return context.now - at < portWindowMs(context);
+}
+
+/** Returns whether the backup port is shown to be on the same network as the active one. */
+function isConnected(context: HealthContextWithoutActions, net: NetState, port: PortState): boolean {
+  return !missesPollsOf(context, context.state.nics[net.poller]!, port) || isRecent(context, port.reception?.sharedAt);
+}
+
+function hearsPeer(context: HealthContextWithoutActions, net: NetState, nic: BondedNic): boolean {
+  return net.members.some(({ node, key }) => node !== context.env.self.name && isRecent(context, nic.hears[key]?.at));
 }
 
 /** Returns whether the backup port has missed the latest polls of a local NIC. The very last one may still be on its way. */
@@ -58,7 +83,7 @@ export function missesPollsOf({ env }: HealthContextWithoutActions, sender: NicS
 }
 
 export function hearsOtherNic(context: HealthContextWithoutActions, { reception }: PortState): boolean {
-  return context.now - (reception?.otherAt ?? NEVER) < portWindowMs(context);
+  return isRecent(context, reception?.otherAt);
 }
 
 export function judgeActiveAndBackupPorts(context: HealthContext, net: NetState, nic: BondedNic): void {
@@ -67,7 +92,9 @@ export function judgeActiveAndBackupPorts(context: HealthContext, net: NetState,
     applyPortFinding(context, nic, port, judgeActivePort(context, net, nic), settleMs);
   for (const port of portsInRole(nic.bond, 'backup')) {
     if (context.now - port.roleSince < portWindowMs(context)) continue;
-    if (missesPollsOf(context, context.state.nics[net.poller]!, port)) receptionOf(port).hasBeenSilent = true;
+    // A port that hears only peers falls silent with them too.
+    const hasWitness = !nic.bond.hearsOnlyPeers?.[port.name] || hearsPeer(context, net, nic);
+    if (hasWitness && !isConnected(context, net, port)) receptionOf(port).hasBeenSilent = true;
     applyPortFinding(context, nic, port, judgeBackupPort(context, net, nic, port), settleMs);
   }
 }
@@ -82,7 +109,7 @@ function isActivePortProven(context: HealthContextWithoutActions, net: NetState,
 function judgeActivePort(context: HealthContextWithoutActions, net: NetState, nic: BondedNic): PortVerdict | null {
   if (isActivePortProven(context, net, nic)) return { health: 'up' };
   const isBackupBetter = portsInRole(nic.bond, 'backup').some(
-    (port) => disagreesSince(context, nic, port) !== null && leadsToWorkingTarget(context, nic, port),
+    (port) => findDisagreements(context, nic, port).length > 0 && leadsToWorkingTarget(context, nic, port),
   );
   return isBackupBetter ? { health: 'failed', reason: 'unreachable' } : null;
 }
@@ -93,15 +120,16 @@ function judgeBackupPort(
   nic: BondedNic,
   port: PortState,
 ): PortVerdict | null {
-  const { env, state, now } = context;
+  const { env, now } = context;
   const wasLeft = port.verdict.reason === 'unreachable';
-  if (!missesPollsOf(context, state.nics[net.poller]!, port)) {
+  if (isConnected(context, net, port)) {
     // A port that failed although it kept receiving cannot send, and listening does not show the end of that.
     return wasLeft && !port.reception?.hasBeenSilent ? null : { health: 'up' };
   }
   if (wasLeft) return null;
-  if (!nic.bond.pollsPass[port.name])
-    return hearsOtherNic(context, port) ? null : { health: 'untested', reason: 'unheard' };
+  if (hearsOtherNic(context, port)) return { health: 'untested' };
+  if (!nic.bond.pollsPass[port.name]) return { health: 'untested', reason: 'unheard' };
+  if (nic.bond.hearsOnlyPeers?.[port.name] && !hearsPeer(context, net, nic)) return null;
   const pollerHeardAt = net.poller === nic.nic ? now : (nic.hears[nicKey(env.self.name, net.poller)]?.at ?? NEVER);
   if (now - pollerHeardAt >= portWindowMs(context) || !isActivePortProven(context, net, nic)) return null;
   return haveAllPollsStopped(context, nic, port) ? null : { health: 'failed', reason: 'deaf' };
@@ -115,15 +143,20 @@ function haveAllPollsStopped(context: HealthContextWithoutActions, nic: BondedNi
 }
 
 /**
- * Returns since when the backup port misses the bond's own polls, or has been the only port to hear other NICs. Returns null if the
- * two ports have the same view of the network, as they do when the router fails.
+ * Returns since when the backup port misses the bond's own polls, and since when only one of the two ports hears other NICs. The
+ * list is empty if the ports have the same view of the network, as they do when the router fails.
  */
-export function disagreesSince(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): Ms | null {
+export function findDisagreements(context: HealthContextWithoutActions, nic: BondedNic, port: PortState): Ms[] {
   const { local = {}, otherAt = NEVER } = port.reception ?? {};
-  if (missesPollsOf(context, nic, port)) return local[nic.nic]?.at ?? NEVER;
-  const isOnlyReceiver =
-    hearsOtherNic(context, port) && otherAt - nic.heardAnyAt > 1.5 * context.env.cluster.timing.pollMs;
-  return isOnlyReceiver ? nic.heardAnyAt : null;
+  const marginMs = 1.5 * context.env.cluster.timing.pollMs;
+  const onsets: Ms[] = [];
+  if (missesPollsOf(context, nic, port)) {
+    // A port that has heard no poll since it was active was connected until then.
+    onsets.push(local[nic.nic]?.at ?? (port.wasActive ? port.roleSince : NEVER));
+    if (isRecent(context, nic.heardAnyAt) && nic.heardAnyAt - otherAt > marginMs) onsets.push(otherAt);
+  }
+  if (hearsOtherNic(context, port) && otherAt - nic.heardAnyAt > marginMs) onsets.push(nic.heardAnyAt);
+  return onsets;
 }
 
 /** A router that returns is asked once a second, so another node may find it that much earlier than this one. */

@@ -12,6 +12,8 @@ import type { PortFrameInput } from '../../io/bond-io.js';
 import type { NicStatus } from '../../status.js';
 import { isBonded, type BondedNic, type NetState, type NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
+import { netQualityOf } from '../quality/access.js';
+import { updateOwnLossyNet } from '../quality/lossy-nets.js';
 import { countDroppedInput, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { judgeActiveAndBackupPorts, recordBackupFrame } from './backup-ports.js';
 import { recordMemberFrame, testLacpMembers } from './lacp-members.js';
@@ -28,15 +30,21 @@ function settingOf(env: NodeEnvironment, nic: NicState): BondPortsMode {
 export function updateBond(context: HealthContext, nic: NicState): void {
   const { env, state, out } = context;
   const { bond: observed, ports = [] } = env.host[nic.nic] ?? {};
+  const wasLacp = nic.bond?.observed.mode === 'lacp';
   if (observed === undefined || settingOf(env, nic) === 'ignore') {
     delete nic.bond;
   } else if (!isDeepEqual(nic.bond?.observed, observed)) nic.bond = { observed, ports: [], pollsPass: {} };
   if (isBonded(nic)) nic.bond.ports = ports.map((port) => updatePort(context, nic, port));
+  if (wasLacp && nic.bond?.observed.mode !== 'lacp') reportImpairment(context, state.nets[nic.net]!);
 
   const wanted = portsToListenOn(env, nic).map(({ name }) => name);
   if (isDeepEqual(wanted, state.listeningPorts?.[nic.nic] ?? [])) return;
   (state.listeningPorts ??= {})[nic.nic] = wanted;
   out.push({ kind: 'listen-on-ports', nic: nic.nic, ports: wanted });
+}
+
+function reportImpairment(context: HealthContextWithoutActions, net: NetState): void {
+  updateOwnLossyNet(context, net, netQualityOf(context.state, net.name));
 }
 
 export function applyConfigToBonds(context: HealthContext): void {
@@ -57,7 +65,9 @@ function updatePort(context: HealthContext, nic: BondedNic, observed: LagPort): 
   if (port.role === role) return port;
   // A new link may lead to another switch port. A mere change of the active port repairs nothing.
   if (role === 'down' || port.role === 'outside') setPortVerdict(context, nic, port, { health: 'untested' });
-  return { name: port.name, role, roleSince: now, verdict: port.verdict };
+  delete nic.bond.pings?.runs[port.name];
+  const past = port.role === 'active' && { wasActive: true as const };
+  return { name: port.name, role, roleSince: now, ...past, verdict: port.verdict };
 }
 
 /** A socket on a port sees each of its packets, so none is opened on the active port of an active-backup bond. */
@@ -88,7 +98,10 @@ export function testBondPorts(context: HealthContext, net: NetState): void {
     const nic = context.state.nics[name]!;
     if (!isBonded(nic)) continue;
     const { mode } = nic.bond.observed;
-    if (mode === 'lacp') testLacpMembers(context, net, nic);
+    if (mode === 'lacp') {
+      testLacpMembers(context, net, nic);
+      reportImpairment(context, net);
+    }
     if (mode !== 'active-backup' || !canTestPorts(context.env, net.name, nic.bond)) continue;
     if (steerBond(context, net, nic) === 'settled') judgeActiveAndBackupPorts(context, net, nic);
   }

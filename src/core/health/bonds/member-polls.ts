@@ -2,16 +2,25 @@
  * Exchanges polls between the members of LACP bonds. A node can choose the member that sends, but the switch chooses the one that
  * receives. Each member therefore polls several group addresses, and each poll reports which members of the other bonds were heard.
  */
-import type { Ms } from '../../input.js';
 import { readMac } from '../../wire/mac.js';
-import { decodeMemberPoll, encodeMemberPoll, MEMBER_POLL_GROUPS, MEMBERS_MAX } from '../../wire/member-poll.js';
+import {
+  decodeMemberPoll,
+  encodeMemberPoll,
+  MEMBER_POLL_GROUPS,
+  MEMBERS_MAX,
+  type MemberPoll,
+} from '../../wire/member-poll.js';
 import { acceptedKeys, keyForMulticast } from '../sessions/keys.js';
 import type { BondedNic } from '../interfaces/nic-state.js';
 import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import type { BondState, MemberPollSender, MemberPollsState, PortState } from './state.js';
+import {
+  MEMBER_ROUND_MS,
+  type BondState,
+  type MemberPollSender,
+  type MemberPollsState,
+  type PortState,
+} from './state.js';
 
-/** No failover waits for these polls, so they are sent at most this often. */
-export const MEMBER_ROUND_MS: Ms = 400;
 /** Evidence counts for this many rounds. What a node reports to others must be newer, because it ages again there. */
 export const FRESH_ROUNDS = 3;
 export const REPORTED_ROUNDS = 1;
@@ -28,8 +37,21 @@ export function testedMembers({ ports }: BondState): PortState[] {
   return ports.slice(0, MEMBERS_MAX).filter(({ role }) => role === 'active');
 }
 
-/** Begins the next round. `proven` lists the members whose frames are known to arrive. */
-export function sendMemberPolls({ env, state, now, out }: HealthContext, nic: BondedNic, proven: PortState[]): void {
+/** What the polls say about their own node. `proven` lists the members whose frames are known to arrive. */
+export interface OwnReport extends Pick<MemberPoll, 'isServing' | 'isClean'> {
+  proven: PortState[];
+}
+
+export function beginNextRound({ now }: HealthContextWithoutActions, polls: MemberPollsState): void {
+  polls.round++;
+  polls.dueAt = now + MEMBER_ROUND_MS;
+}
+
+export function sendMemberPolls(
+  { env, state, now, out }: HealthContext,
+  nic: BondedNic,
+  { proven, ...flags }: OwnReport,
+): void {
   const { bond } = nic;
   const polls = pollsOf(bond);
   const heard = freshSenders(polls).map((it) => ({
@@ -37,8 +59,7 @@ export function sendMemberPolls({ env, state, now, out }: HealthContext, nic: Bo
     nic: it.nic,
     members: heardMembers(polls, it, REPORTED_ROUNDS),
   }));
-  polls.round++;
-  polls.dueAt = now + MEMBER_ROUND_MS;
+  polls.sentAt = now;
   if (state.nets[nic.net]!.members.length === 1) return;
   const numberOf = (port: PortState): number => bond.ports.indexOf(port);
   const members = testedMembers(bond);
@@ -51,6 +72,7 @@ export function sendMemberPolls({ env, state, now, out }: HealthContext, nic: Bo
     members: members.map(numberOf),
     proven: proven.map(numberOf),
     heard,
+    ...flags,
   };
   const envelope = {
     cluster: env.cluster.name,
@@ -66,7 +88,7 @@ export function sendMemberPolls({ env, state, now, out }: HealthContext, nic: Bo
 }
 
 export function recordMemberPoll(
-  { env, state }: HealthContextWithoutActions,
+  { env, state, now }: HealthContextWithoutActions,
   nic: BondedNic,
   port: PortState,
   bytes: Uint8Array,
@@ -81,7 +103,9 @@ export function recordMemberPoll(
   // The dead member may be the very reason why no session exists. A run of the daemon therefore counts once the previous one is silent.
   const isSameRun = known?.incarnation === poll.incarnation;
   if (isSameRun ? poll.round < known.theirRound : isFresh(polls, known?.heardIn)) return;
-  const { node, incarnation, members, proven } = poll;
+  const { node, incarnation, members, proven, isClean } = poll;
+  // A copy of an earlier poll does not show that its node still serves.
+  const servingAt = isSameRun && poll.round === known.theirRound ? known.servingAt : now;
   const flows = isSameRun && known.members.join() === members.join() ? known.flows : {};
   polls.senders[key] = {
     node,
@@ -91,6 +115,8 @@ export function recordMemberPoll(
     heardIn: polls.round,
     members,
     proven,
+    isClean,
+    ...(poll.isServing && servingAt !== undefined && { servingAt }),
     flows,
   };
   (flows[poll.member] ??= {})[readMac(bytes, 0)] = { heardIn: polls.round, port: port.name };

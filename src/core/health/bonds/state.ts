@@ -13,6 +13,8 @@ export interface PortState {
   name: string;
   role: PortRole;
   roleSince: Ms;
+  /** Set if the port's previous role was `active`. */
+  wasActive?: true;
   /** Only `port-verdict.ts` writes the verdict, and the finding that will replace it if it lasts. */
   verdict: PortVerdict;
   pending?: { finding: PortVerdict; since: Ms };
@@ -25,6 +27,8 @@ export interface BackupReception {
   local: Record<string, { round: number; at: Ms }>;
   /** The time of the latest poll that the bond did not send itself. */
   otherAt: Ms;
+  /** The time of the latest poll from a peer that the active port hears too. */
+  sharedAt?: Ms;
   /** The latest unbroken run of polls in which other nodes said that a ping target answers them. */
   targetReports?: { since: Ms; at: Ms };
   /** Set once the port has missed polls. */
@@ -35,6 +39,7 @@ export interface BackupReception {
 export interface MemberPollsState {
   round: number;
   dueAt: Ms;
+  sentAt?: Ms;
   /** For each local member, the last round in which it received anything, and in which a peer reported its polls. */
   receivedIn: Record<string, number>;
   reportedIn: Record<string, number>;
@@ -50,12 +55,22 @@ export interface MemberPollSender {
   heardIn: number;
   members: number[];
   proven: number[];
+  isClean?: boolean;
+  /** The arrival of the latest poll, if that says that its node serves and reaches a ping target. */
+  servingAt?: Ms;
   /** For each of its members and each group address, when the latest poll arrived, and on which local member. */
   flows: Record<number, Record<string, { heardIn: number; port: string }>>;
 }
 
 export interface MemberPingsState {
   dueAt: Ms;
+  /** The target to which `runs` refers, and the member that pinged it last. */
+  target?: string;
+  lastPort?: string;
+  /** The members that a peer reported when the last ping was considered. */
+  reported?: string[];
+  /** The last time at which a member was answered after a few lost pings, which is no sign of a dead member. */
+  strayLossAt?: Ms;
   open?: { port: string; target: string; sequence: number };
   /** For each member, the number of its latest pings that have all had the same result. */
   runs: Record<string, { isAnswered: boolean; length: number }>;
@@ -77,6 +92,10 @@ export interface BondState {
   ports: PortState[];
   /** The ports whose switch ports are known to pass this node's polls between them. An isolated port never does. */
   pollsPass: Record<string, true>;
+  /** The ports that receive the peers' polls but not the bond's own, as a card does that discards its own source address. */
+  hearsOnlyPeers?: Record<string, true>;
+  /** For each ping target, the LACP members through which it has ever answered. */
+  reachedThrough?: Record<string, Record<string, true>>;
   /** The tests of an LACP bond (`member-polls.ts`, `member-pings.ts`). */
   polls?: MemberPollsState;
   pings?: MemberPingsState;
@@ -92,6 +111,9 @@ export function findPort({ ports }: BondState, name: string): PortState | undefi
 export function portsInRole({ ports }: BondState, role: PortRole): PortState[] {
   return ports.filter((port) => port.role === role);
 }
+
+/** No failover waits for the polls of LACP members, so a round of them lasts at least this long. */
+export const MEMBER_ROUND_MS: Ms = 400;
 
 /** Returns whether frames can test the ports. If they cannot, baton knows only what the kernel reports. */
 export function canTestPorts({ cluster }: NodeEnvironment, net: string, { observed }: BondState): boolean {

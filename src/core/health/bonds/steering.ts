@@ -21,7 +21,7 @@ import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { capMissCount, isDormant, leaveCurrentPhase } from '../targets/contact.js';
 import { hasAnsweringPingTarget, isSilenceEvidence } from '../targets/target.js';
 import {
-  disagreesSince,
+  findDisagreements,
   hearsOtherNic,
   lastPollAt,
   lastTargetReplyAt,
@@ -96,15 +96,17 @@ function findGrounds(
   port: PortState,
   isFailing: boolean,
 ): TrialGrounds | null {
-  const since = disagreesSince(context, nic, port);
-  if (since === null) return null;
+  const onsets = findDisagreements(context, nic, port);
+  if (onsets.length === 0) return null;
   if (leadsToWorkingTarget(context, nic, port) || (isFailing && hearsOtherNic(context, port)))
     return 'answers-elsewhere';
   // Nothing sends polls beyond a split, so only another trial can show that the backup's side has been repaired.
   const { failedTrial } = nic.bond;
   if (failedTrial?.grounds === 'split' && failedTrial.to === port.name) return 'split';
   // A backup that failed before the router did, or after it, is no way out.
-  const isOneFault = since >= port.roleSince && Math.abs(since - lastTargetReplyAt(nic)) < portWindowMs(context);
+  const isOneFault = onsets.some(
+    (since) => since >= port.roleSince && Math.abs(since - lastTargetReplyAt(nic)) < portWindowMs(context),
+  );
   return isOneFault ? 'split' : null;
 }
 

@@ -2,10 +2,15 @@
  * Detects a node whose poll frames arrive although its heartbeats do not, which shows that it is alive. Poll frames
  * travel below IP, so a UDP firewall does not block them. They prove that the node is running, but say little about what
  * it is doing.
+ *
+ * A dead LACP member can drop the heartbeats and the poll frames together, while the polls of the other members still arrive.
+ * Those count only while they say that their node serves and reaches a ping target. Otherwise, both nodes could stay idle.
  */
 import type { Ms } from '../../input.js';
 import type { NodePresence, PollFrame } from '../../wire/poll-content.js';
 import type { NodeEnvironment } from '../../environment.js';
+import { hasWorseBondThanPeer } from '../bonds/impairment.js';
+import { MEMBER_ROUND_MS } from '../bonds/state.js';
 import { markPeerIgnored, unmarkPeerIgnored } from '../sessions/ignored-peers.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
@@ -25,17 +30,42 @@ export function lastFrameAt({ nics }: HealthState, node: string, nets?: readonly
   return last;
 }
 
+/** Returns the arrival of the node's latest member poll, if that says that it serves. Otherwise it returns `NEVER`. */
+function lastServingMemberPollAt({ nics, sessions }: HealthState, node: string): Ms {
+  const accepted = sessions[node]?.accepted;
+  let last = NEVER;
+  for (const name in nics) {
+    const senders = nics[name]!.bond?.polls?.senders;
+    for (const key in senders) {
+      const { node: sender, incarnation, servingAt = NEVER } = senders[key]!;
+      // The dead member may have prevented any session. If there is one, the polls of another run may be replayed.
+      if (sender === node && (!accepted || accepted === incarnation)) last = Math.max(last, servingAt);
+    }
+  }
+  return last;
+}
+
+/** Returns whether the node's member polls say that it serves, and its ordinary polls have stopped. */
+function servesByMemberPolls(state: HealthState, node: string): boolean {
+  const at = lastServingMemberPollAt(state, node);
+  return at !== NEVER && at - lastFrameAt(state, node) > MEMBER_ROUND_MS;
+}
+
+/** Returns whether the node has taken over with a clean LACP bond, while a member of this node drops data. */
+export function isReplacedByCleanBond(state: HealthState, node: string): boolean {
+  return lastServingMemberPollAt(state, node) !== NEVER && hasWorseBondThanPeer(state);
+}
+
 /**
  * Returns whether the peer's poll frames still arrive more than `byMs` after its last heartbeat. When a node dies, both
  * stop together.
  */
-function framesOutlastHeartbeats(
-  context: HealthContextWithoutActions,
-  frame: Ms,
-  { heardAt, otherFileAt, silentFrom }: PeerState,
-  byMs: Ms,
-): boolean {
-  return frame - Math.max(heardAt, otherFileAt, silentFrom) > byMs && isFresh(context, frame);
+function framesOutlastHeartbeats(context: HealthContextWithoutActions, frame: Ms, peer: PeerState, byMs: Ms): boolean {
+  return frame - silentSince(peer) > byMs && isFresh(context, frame);
+}
+
+function silentSince({ heardAt, otherFileAt, silentFrom }: PeerState): Ms {
+  return Math.max(heardAt, otherFileAt, silentFrom);
 }
 
 function isFresh({ env, now }: HealthContextWithoutActions, frame: Ms): boolean {
@@ -62,7 +92,12 @@ export function isAliveWithoutHeartbeats(env: NodeEnvironment, state: HealthStat
   // margin must exceed one lost heartbeat, but must end before the node counts as lost, or two nodes would briefly
   // serve at once.
   const context = { env, state, now };
-  return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * env.cluster.timing.heartbeatMs);
+  const marginMs = 2 * env.cluster.timing.heartbeatMs;
+  if (framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, marginMs)) return true;
+  const servingAt = lastServingMemberPollAt(state, node);
+  // With a fast timing, a round of member polls is longer than the node timeout.
+  const isRecent = isFresh(context, servingAt) || now - servingAt <= 2 * MEMBER_ROUND_MS;
+  return isRecent && servingAt - silentSince(peer) > marginMs;
 }
 
 const NO_PRESENCE: NodePresence = { isNewcomer: false, isServing: false };
@@ -80,13 +115,15 @@ export function recordPeerPresence({ state, now }: HealthContextWithoutActions, 
 }
 
 /** Returns what the node's latest poll frame said about it. */
-export function peerPresence({ peers }: HealthState, node: string): NodePresence {
-  return peers[node]?.presence ?? NO_PRESENCE;
+export function peerPresence(state: HealthState, node: string): NodePresence {
+  const presence = state.peers[node]?.presence ?? NO_PRESENCE;
+  return servesByMemberPolls(state, node) ? { isNewcomer: presence.isNewcomer, isServing: true } : presence;
 }
 
 /** Returns whether the node's poll frames report that no ping target answers it. */
-export function peerReachesNoTarget({ nets }: HealthState, node: string): boolean {
-  const reported = Object.values(nets).flatMap(({ reports }) =>
+export function peerReachesNoTarget(state: HealthState, node: string): boolean {
+  if (servesByMemberPolls(state, node)) return false;
+  const reported = Object.values(state.nets).flatMap(({ reports }) =>
     Object.keys(reports).flatMap((key) => (key.startsWith(`${node}/`) ? [reports[key]!.target] : [])),
   );
   return reported.includes('silent') && !reported.includes('answers');

@@ -87,7 +87,13 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
   const addresses = env.host[nic]?.addresses ?? [];
   if (addresses.some(isMovableAddress)) shared.isActive = true;
   const { bond, ports } = bondStatus(env, state.nics[nic]!);
-  if (bond && ports) shared.bond = { name: bond.name, mode: bond.mode, members: ports };
+  if (bond && ports)
+    shared.bond = {
+      name: bond.name,
+      mode: bond.mode,
+      ...(bond.minLinks && { minLinks: bond.minLinks }),
+      members: ports,
+    };
   if (isDeepEqual(shared, link.shared)) return;
   link.shared = shared;
   reportLinkDetailsSoon(context);

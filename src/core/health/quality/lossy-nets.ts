@@ -4,6 +4,7 @@ import { isDeepEqual } from '../../base/equality.js';
 import { decodeLossyNets, encodeLossyNets } from '../../wire/lossy-nets.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { NodeEnvironment } from '../../environment.js';
+import { lossByBondMembers } from '../bonds/impairment.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { countDroppedInput, type HealthContextWithoutActions, type HealthState } from '../state.js';
@@ -19,7 +20,7 @@ export function lossOnNet(env: NodeEnvironment, { quality }: HealthState, node: 
 export function updateOwnLossyNet(context: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
   const { name: self } = context.env.self;
   const { lossyNets } = qualityOf(context.state);
-  const measured = lossByProbes(context, net, quality);
+  const measured = lossByBondMembers(context, net) ?? lossByProbes(context, net, quality);
   const entry = measured?.isLossy ? measured : (lossByFlapping(context, net, quality) ?? measured);
   if (entry === null) return void delete lossyNets[self]?.[net.name];
   // The entry is replaced and never changed, because the placement stage keeps the old one for comparison.

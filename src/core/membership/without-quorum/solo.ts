@@ -166,6 +166,7 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   // package twice. Without shared packages, both nodes may serve.
   if (mine && !packages.some((it) => it.nodes.length > 1)) return false;
   if (isReplacedWhileCutOff(context, health)) return true;
+  if (health.isReplacedByCleanBond(name)) return true;
   const newcomer = yieldingNewcomer(context, health);
   if (newcomer !== null) return newcomer === 'self';
   const isPeerServing = health.peerPresence(name).isServing;

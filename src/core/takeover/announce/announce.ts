@@ -15,7 +15,7 @@ import { memoizeByObject } from '../../base/computed-once.js';
 import { arpRequest, gratuitousArpReply, gratuitousArpRequest } from '../../wire/arp.js';
 import { ipFamily } from '../../wire/ip.js';
 import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../wire/ndp.js';
-import type { Ms } from '../../input.js';
+import type { Ms, NicObservation } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { arpFramesAllowedAt, countArpFrames } from './arp-budget.js';
 import { burstKey, BurstScheduler } from './burst-order.js';
@@ -137,7 +137,13 @@ export function sendDueAnnouncements(
       const isRouter = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
       const targets = targetsToAsk(env, burst);
       const bytes = buildFrame(burst, targets, mac, isRouter);
-      out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
+      out.push({
+        kind: 'send-frame',
+        nic: burst.nic,
+        bytes,
+        ...(ours === true ? {} : { until: ours }),
+        ...chooseMember(nic, burst),
+      });
       sent++;
       countSent(env, state, burst.net, now);
       if (ipFamily(burst.address) === 4) countArpFrames(state, burst.nic, now);
@@ -151,6 +157,20 @@ const orderOf = memoizeByObject((bursts: AnnouncementBursts) => new BurstSchedul
 
 function formCount(address: string): number {
   return ipFamily(address) === 4 ? 2 : 1;
+}
+
+/**
+ * An LACP bond would send every announcement through one member, which may be dead, so the middle rounds take the members in
+ * turn. The first and the last round leave the choice to the bond, because only they reach the guests of a bridge on it.
+ */
+function chooseMember(
+  { bond, ports = [] }: NicObservation,
+  { address, round, form }: AnnouncementBurst,
+): { member?: string } {
+  if (bond?.mode !== 'lacp' || round === 0 || round === PAUSES.length - 1) return {};
+  const members = ports.filter(({ state, isOutsideAggregate }) => state === 'active' && !isOutsideAggregate);
+  const turn = form + (form < formCount(address) ? round : ROUNDS_WITH_REQUESTS.indexOf(round));
+  return members.length > 1 ? { member: members[turn % members.length]!.nic } : {};
 }
 
 function targetsToAsk({ cluster, self }: NodeEnvironment, { net, address, round }: AnnouncementBurst): string[] {

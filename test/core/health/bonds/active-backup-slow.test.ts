@@ -82,6 +82,56 @@ describe('with bondPorts: steer', () => {
   });
 });
 
+const PORTS = ['eth0', 'eth1'];
+
+describe('a bond that returns to its primary', () => {
+  test.each(PORTS)('is steered back if %s does not forward yet', async (primary) => {
+    const { play, outageMs, holders, blamed } = await start({ bond: { primary } });
+    const cables = [`alpha.${primary}`, `beta.${primary}`];
+    await play(...cables.flatMap((it) => [`cut ${it}`, `drop both ${it}`]), 'wait 2');
+    expect(await outageMs(...cables.map((it) => `heal cut ${it}`), 'wait 3')).toBeLessThan(1500);
+    expect([holders(), blamed().sort()]).toEqual([['alpha'], cables]);
+  });
+
+  test('stays there if the port works, even when the router dies soon afterward', async () => {
+    const { play, events, ports } = await start({ bond: { primary: 'eth0' } });
+    await play('cut alpha.eth0', 'wait 2', 'heal cut alpha.eth0', 'wait 0.5', ROUTER, 'wait 4');
+    expect([events('port-steered'), ports()[0]]).toEqual([[], expect.stringMatching(/^active/)]);
+  });
+});
+
+describe.each(PORTS)('with cards that discard their own source address, and %s active', (active) => {
+  const backup = PORTS.find((it) => it !== active)!;
+  const prune = ['alpha', 'beta'].flatMap((node) => PORTS.map((nic) => `prune-source ${node}.${nic}`));
+  const startPruned = (before = prune) => start({ before, bond: { primary: active } });
+
+  test('a dead backup is named until its repair', async () => {
+    const { play, ports } = await startPruned();
+    expect(ports()).toContain('backup up');
+    await play(`drop both alpha.${backup}`, 'wait 4');
+    expect(ports()).toContain('backup failed deaf');
+    await play(`heal drop both alpha.${backup}`, 'wait 3');
+    expect(ports()).toContain('backup up');
+  });
+
+  test.each(['drop both', 'drop out', 'drop in'])('"%s" on the active port is steered', async (fault) => {
+    const { outageMs, holders, blamed } = await startPruned();
+    expect(await outageMs(`${fault} alpha.${active}`, 'wait 3')).toBeLessThan(1000);
+    expect([holders(), blamed()]).toEqual([['alpha'], [`alpha.${active}`]]);
+  });
+
+  test.each<{ why: string; steps: Step[] }>([
+    { why: 'the router dies and returns', steps: [ROUTER, 'wait 3', `heal ${ROUTER}`] },
+    { why: 'the peer dies', steps: ['power-off beta'] },
+    { why: 'the router and the peer die together', steps: [ROUTER, 'power-off beta'] },
+    { why: 'the switch begins to filter polls', steps: [filterPolls] },
+  ])('no port is blamed or changed if $why', async ({ steps }) => {
+    const { play, events, blamed } = await startPruned([]);
+    await play(...prune, 'wait 3', ...steps, 'wait 4');
+    expect([events('port-steered'), blamed()]).toEqual([[], []]);
+  });
+});
+
 test('by default, a dead active port is only named', async () => {
   const { play, ports, events } = await startBondedPair('bond-backup-dead');
   await play('drop both alpha.eth0', 'wait 7');

@@ -3,7 +3,8 @@ import { onTestFinished } from 'vitest';
 import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { Frame } from '../../../../drivers/simulator/wire.js';
-import { ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
+import { POLL_HMAC_LENGTH } from '../../../../src/core/wire/poll.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { takeSteps } from '../../../render/diagnosis/outages.js';
 
@@ -27,17 +28,44 @@ export const isolatePorts: Step = (lab) => {
   dropInSwitches(lab, /^(?:alpha|beta)\./, ({ source }) => macs.includes(source));
 };
 
+/** Makes the node's member polls say nothing about it, as those of version 0.8.0 do, which have no flags. */
+export const sendPollsOfLastRelease =
+  (node: string): Step =>
+  (lab) => {
+    for (const nic of ['eth0', 'eth1']) {
+      const port = lab.network.ports.get(`${node}.${nic}`)!;
+      const receive = port.receive.bind(port);
+      port.receive = (frame, hops) =>
+        receive(
+          frame.etherType === ETHERTYPE_MEMBER_POLL ? { ...frame, bytes: withoutFlags(lab, frame.bytes) } : frame,
+          hops,
+        );
+    }
+  };
+
+function withoutFlags(lab: SimulatorLab, bytes: Uint8Array): Uint8Array {
+  const { ring, ids } = lab.network.daemons.get('alpha')!.keys;
+  const frame = Uint8Array.from(bytes.subarray(0, -1));
+  const end = frame.length - POLL_HMAC_LENGTH;
+  new DataView(frame.buffer).setUint16(18, frame.length - ETHERNET_HEADER_LENGTH);
+  frame.set(ring.seal(frame.subarray(0, end), ids[0]!), end);
+  return frame;
+}
+
 interface Options {
   net?: object;
   before?: Step[];
+  /** Further settings of both bonds. */
+  bond?: object;
   edit?: (scenario: Scenario) => void;
 }
 
-export async function startBondedPair(name: string, { net = {}, before = [], edit }: Options = {}) {
+export async function startBondedPair(name: string, { net = {}, before = [], bond = {}, edit }: Options = {}) {
   const lab = new SimulatorLab();
   onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario(name));
   Object.assign((scenario.cluster['nets'] as { public: object }).public, net);
+  for (const { bond0 } of Object.values(scenario.topology.lags)) Object.assign(bond0!, bond);
   edit?.(scenario);
   await lab.build(scenario);
   async function play(...steps: Step[]) {
@@ -62,6 +90,8 @@ export async function startBondedPair(name: string, { net = {}, before = [], edi
       status(node).nics[0]!.ports!.map(({ state, health, reason }) =>
         [state, health, reason].filter(Boolean).join(' '),
       ),
+    /** Returns every node that has answered for the virtual IP, in the order of their first answers. */
+    holders: () => [...new Set(lab.watcher.holds().map(({ node }) => node))],
     /** Returns every port that has been blamed at any time. */
     blamed: () => [
       ...new Set(events('port-health').map(({ node, evidence }) => `${node}.${String(evidence!['port'])}`)),
