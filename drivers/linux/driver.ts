@@ -370,7 +370,7 @@ export class LinuxDriver implements Driver {
       case 'sample-senders':
         return this.#wire.senders.request(action.nic);
       case 'send-echo':
-        return this.#wire.echo.send(action.nic, action.target, action.id);
+        return this.#wire.echo.send(action.nic, action.target, action.id, action.length);
       case 'ping-from':
         return this.#wire.echo.sendFrom(action.source, action.nic, action.target);
       case 'watch-clients':

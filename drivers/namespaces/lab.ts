@@ -386,6 +386,8 @@ export class NamespacesLab implements ScenarioTestEnvironment {
       case 'drop':
       case 'bind-port':
       case 'small-frames':
+      case 'drop-multicast':
+      case 'bad-checksums':
       case 'loss':
       case 'trunk':
       case 'switch-off':

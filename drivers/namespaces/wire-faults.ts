@@ -27,6 +27,8 @@ export type WireFault = Extract<
       | 'drop'
       | 'bind-port'
       | 'small-frames'
+      | 'drop-multicast'
+      | 'bad-checksums'
       | 'loss'
       | 'trunk'
       | 'switch-off'
@@ -270,6 +272,14 @@ export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promi
       return filter(wire, [
         { port: cableAtNic(wiring, fault.at).port, hooks: BOTH, rule: `meta length > ${SMALL_FRAME_MAX_BYTES} drop` },
       ]);
+    case 'drop-multicast': {
+      const rule = 'ether daddr != ff:ff:ff:ff:ff:ff ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 drop';
+      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule }]);
+    }
+    case 'bad-checksums': {
+      const rule = 'meta l4proto { tcp, udp } drop';
+      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS.out, rule }]);
+    }
     case 'client-off': {
       const cable = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
       return filter(wire, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);

@@ -117,6 +117,10 @@ const FAULTS = {
   clog: [nic],
   /** Drops frames longer than `SMALL_FRAME_MAX_BYTES` in both directions. */
   'small-frames': [nic],
+  /** Drops multicast frames, but neither unicast nor broadcast. */
+  'drop-multicast': [direction, nic],
+  /** Drops the TCP and UDP packets that the NIC sends, as their receivers do if the checksums are wrong. */
+  'bad-checksums': [nic],
   'clog-trunk': [trunk],
   /** Powers the switch off, so that every port loses its carrier. */
   'switch-off': [bridge],
@@ -497,6 +501,7 @@ function checkLossFault({ at, trunk, direction, forMs, everyMs }: LossFault, sur
 const CABLE_FAULTS: readonly Fault['fault'][] = [
   ...(['cut', 'drop', 'drop-vlan', 'flap', 'loss', 'delay', 'clog', 'saturate', 'small-frames'] as const),
   ...(['corrupt', 'duplicate', 'reorder', 'bind-port', 'prune-source', 'source-guard', 'filter-addresses'] as const),
+  ...(['drop-multicast', 'bad-checksums'] as const),
 ];
 
 /** Returns whether the fault acts on a cable or a switch port. A bond has none of its own. */

@@ -21,6 +21,8 @@ export interface Packet {
   destination: string;
   what: 'echo' | 'echo-answer' | 'datagram' | 'segment';
   segment?: Segment;
+  /** The length of a padded echo request and of its answer. */
+  length?: number;
   /** Whether the packet is a daemon's reachability probe, or the answer to one. */
   isProbe?: true;
   /** Set once the source node of a relayed move has forwarded the packet. No node relays it again (rule M5). */

@@ -164,8 +164,8 @@ export type Action =
   | { kind: 'receive-path-tests'; family: 4 | 6; forMs: Ms }
   /** Has the next `counters-read` list source addresses of the IP and ARP frames that the NIC receives until then. */
   | { kind: 'sample-senders'; nic: string }
-  /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
-  | { kind: 'send-echo'; nic: string; target: string; id?: number }
+  /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. `length` pads the IP packet. */
+  | { kind: 'send-echo'; nic: string; target: string; id?: number; length?: number }
   /**
    * Has the netlink worker apply these kernel changes in order. `record` is first saved in the run directory (write,
    * then rename), so that the next daemon can recover if this one is killed halfway. If a step fails and `undo` is

@@ -125,6 +125,13 @@ function lossyLink(occasion: Occasion): TimedFault[] {
   return onNode(occasion, `loss ${pick(random, [5, 20, 40])}% ${node}.${nic} ${pick(random, ['both', 'in', 'out'])}`);
 }
 
+/** The card still answers small pings. */
+function impairedCard(occasion: Occasion): TimedFault[] {
+  const { random, node, nic } = occasion;
+  const fault = pick(random, ['drop-multicast in', 'drop-multicast out', 'bad-checksums', 'small-frames']);
+  return onNode(occasion, `${fault} ${node}.${nic}`);
+}
+
 function sharedPart(occasion: Occasion): TimedFault[] {
   const { random, site } = occasion;
   const faults = ['client-off router', 'limit-pings router 2'];
@@ -155,6 +162,7 @@ const FAULT_KINDS: readonly ((occasion: Occasion) => TimedFault[])[] = [
   loneBoot,
   flappingSwitch,
   sharedPart,
+  impairedCard,
   (it) => onNode(it, `${pick(it.random, ['cut', 'cut', 'drop in', 'drop out', 'drop both'])} ${it.node}.${it.nic}`),
   (it) => onNode(it, `power-off ${it.node}`),
   (it) => onNode(it, `service-off ${it.node} vip`),

@@ -16,6 +16,7 @@ interface Protocol {
   protocol: number;
   request: number;
   reply: number;
+  ipHeaderLength: number;
   /**
    * The setsockopt level for the ICMP type filter (option 1 in both protocols), which admits only echo replies. A set
    * bit in `filter` blocks that type.
@@ -29,6 +30,7 @@ const ICMP: Protocol = {
   protocol: 1,
   request: 8,
   reply: 0,
+  ipHeaderLength: 20,
   filterLevel: 255,
   filter: blockAllTypesExcept(4, 0),
 };
@@ -37,6 +39,7 @@ const ICMPV6: Protocol = {
   protocol: 58,
   request: 128,
   reply: 129,
+  ipHeaderLength: 40,
   filterLevel: 58,
   filter: blockAllTypesExcept(32, 129),
 };
@@ -104,7 +107,8 @@ export class IcmpEcho {
     nics.watch({ appeared: () => undefined, vanished: (nic) => this.#closeSockets(nic) });
   }
 
-  send(nic: string, target: string, id?: number): void {
+  /** `length` is that of the whole IP packet. */
+  send(nic: string, target: string, id?: number, length = 0): void {
     const bytes = parseIp(target);
     if (bytes === null) return this.#drop('echo-target');
     const protocol = bytes.length === 4 ? ICMP : ICMPV6;
@@ -112,7 +116,8 @@ export class IcmpEcho {
     if (opened === null) return this.#drop('echo-nic-missing');
     const number = ++this.#number;
     this.#pending[number % PENDING_MAX] = { number, nic, target, id };
-    const sent = opened.socket.send(this.#buildRequest(protocol, number), socketAddress(bytes, opened.ifindex));
+    const request = this.#buildRequest(protocol, number, false, length - protocol.ipHeaderLength);
+    const sent = opened.socket.send(request, socketAddress(bytes, opened.ifindex));
     if (sent < 0) this.#drop('echo-unsent');
   }
 
@@ -154,8 +159,8 @@ export class IcmpEcho {
     this.#opened.clear();
   }
 
-  #buildRequest(protocol: Protocol, number: number, isRouted = false): Uint8Array {
-    const bytes = new Uint8Array(ECHO_LENGTH);
+  #buildRequest(protocol: Protocol, number: number, isRouted: boolean, length = 0): Uint8Array {
+    const bytes = new Uint8Array(Math.max(ECHO_LENGTH, length));
     const view = new DataView(bytes.buffer);
     bytes[0] = protocol.request;
     bytes.set(this.#cookie.subarray(0, 2), 4);

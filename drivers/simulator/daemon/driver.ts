@@ -616,7 +616,7 @@ export class SimulatorDriver implements Driver {
     host.sim.clock.after(0, () => this.#deliver(exited));
   }
 
-  #echo({ nic: name, target, id }: Extract<Action, { kind: 'send-echo' }>): void {
+  #echo({ nic: name, target, id, length }: Extract<Action, { kind: 'send-echo' }>): void {
     const { host } = this.#options;
     const nic = host.nics.get(name);
     const source = nic ? host.sourceFor(nic, target) : null;
@@ -627,7 +627,10 @@ export class SimulatorDriver implements Driver {
       );
     };
     const trace: PacketTrace = { answered, chance: null, counted: [], delayMs: 0 };
-    host.send({ family: ipFamily(target), source, destination: target, what: 'echo', trace }, nic);
+    host.send(
+      { family: ipFamily(target), source, destination: target, what: 'echo', trace, ...(length && { length }) },
+      nic,
+    );
   }
 }
 

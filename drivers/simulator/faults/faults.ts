@@ -33,7 +33,8 @@ import { addAddressManually, injectDaemonFault, injectHostFault } from './node-f
 import { SimulatedNetworkManager } from '../host/competing-software.js';
 import { ArpSuppression } from '../network/arp-suppression.js';
 import { injectReachabilityFault } from './reachability-faults.js';
-import type { HealFault } from '../wire.js';
+import { isMulticast, isTcpOrUdp } from '../network/port-filters.js';
+import type { Frame, HealFault } from '../wire.js';
 
 /** The indexes of the two ends of a cable between a NIC and a switch port. The NIC is the first end. */
 const AT_NIC = 0;
@@ -73,6 +74,10 @@ export function injectFault(network: Network, fault: Fault): HealFault | null {
       return drop(cableAt(network, fault.at), fault.direction);
     case 'drop-vlan':
       return dropVlan(network, fault);
+    case 'drop-multicast':
+      return dropKind(network, fault.at, fault.direction, isMulticast);
+    case 'bad-checksums':
+      return dropKind(network, fault.at, 'out', isTcpOrUdp);
     case 'bind-port': {
       const cable = cableAt(network, fault.at);
       cable.bound = macAt(network, fault.at);
@@ -297,6 +302,17 @@ function dropVlan(network: Network, { at, id, direction }: Extract<Fault, { faul
   network.sim.changed();
   return () => {
     for (const dropped of drops) droppedVlans.delete(dropped);
+    network.sim.changed();
+  };
+}
+
+function dropKind(network: Network, at: NicRef, direction: Direction, matches: (frame: Frame) => boolean): HealFault {
+  const { droppedKinds } = cableAt(network, at);
+  const drops = endsFacing(direction).map((towards) => ({ matches, towards }));
+  for (const dropped of drops) droppedKinds.add(dropped);
+  network.sim.changed();
+  return () => {
+    for (const dropped of drops) droppedKinds.delete(dropped);
     network.sim.changed();
   };
 }

@@ -46,6 +46,8 @@ export class Cable {
   readonly drops: [boolean, boolean] = [false, false];
   /** Injected faults: the VLANs whose frames are dropped toward one end. */
   readonly droppedVlans = new Set<{ id: number; towards: EndIndex }>();
+  /** Injected faults: the kinds of frames that are dropped toward one end. */
+  readonly droppedKinds = new Set<{ matches: (frame: Frame) => boolean; towards: EndIndex }>();
   /** Injected fault: only frames with this source MAC pass toward end 1. If it is null, all frames pass. */
   bound: string | null = null;
   /** Injected fault: frames with this source MAC are dropped toward end 0. */
@@ -189,6 +191,7 @@ export class Cable {
     if (towards === 0 && frame.source === this.prunedSource) return;
     if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
     if (towards === 1 && this.filtersAddresses && frame.etherType !== ETHERTYPE_POLL) return;
+    for (const kind of this.droppedKinds) if (kind.towards === towards && kind.matches(frame)) return;
     if (frameLength(frame) > this.longest) return;
     if (this.#losses.length > 0 && this.#loses(frame, towards)) return;
     const end = this.ends[towards];
@@ -264,9 +267,10 @@ export class Cable {
 }
 
 /** The packets of applications have no length in the simulator, and count as small. */
-function isLarge({ bytes, datagram }: Frame): boolean {
+function isLarge({ bytes, datagram, packet }: Frame): boolean {
   const content = datagram?.content;
-  const length = content instanceof Uint8Array ? DATAGRAM_HEADERS_BYTES + content.length : bytes.length;
+  const length =
+    content instanceof Uint8Array ? DATAGRAM_HEADERS_BYTES + content.length : (packet?.length ?? bytes.length);
   return length > SMALL_FRAME_MAX_BYTES;
 }
 

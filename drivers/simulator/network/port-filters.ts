@@ -1,5 +1,5 @@
-/** Simulates the limits of a network that affect relayed frames: source address filters and the MTU. */
-import { ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
+/** Simulates the limits of a network that affect only some frames: filters and the MTU. */
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { decodePathTestFrame } from '../../../src/core/wire/path-test.js';
 import type { Frame } from '../wire.js';
 
@@ -11,7 +11,19 @@ export function hasForeignSource({ isRelayedByNode, bytes }: Frame): boolean {
   return isRelayedByNode === true || decodePathTestFrame(bytes) !== null;
 }
 
+/** Returns whether the frame is for a group of hosts, but is no broadcast. */
+export function isMulticast({ destination }: Frame): boolean {
+  return destination !== 'ff:ff:ff:ff:ff:ff' && (parseInt(destination.slice(0, 2), 16) & 1) === 1;
+}
+
+export function isTcpOrUdp({ packet, datagram, etherType }: Frame): boolean {
+  return packet
+    ? packet.what === 'segment' || packet.what === 'datagram'
+    : datagram !== undefined && etherType !== ETHERTYPE_POLL;
+}
+
 /** Returns the length of a frame. Application packets have none, but relayed data counts as an upload at full size. */
 export function frameLength({ isRelayedByNode, packet, bytes }: Frame): number {
+  if (packet?.length !== undefined) return ETHERNET_HEADER_LENGTH + packet.length;
   return isRelayedByNode && packet?.segment?.flag === 'data' ? FULL_FRAME_BYTES : bytes.length;
 }

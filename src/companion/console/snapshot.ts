@@ -58,6 +58,7 @@ const SHORT_REASONS: Readonly<Record<string, string>> = {
   unproven: 'unverified',
   'small-frames': 'MTU fault',
   lossy: 'lossy',
+  impaired: 'impaired',
   missed: 'suspect',
   waiting: 'recovering',
 };
@@ -162,7 +163,8 @@ export interface Failover {
 }
 
 /** Matches the event causes that mean that addresses were moved off an interface because it failed. */
-const INTERFACE_FAULT = /^(?:missing|admin|carrier|silent|deaf|mute|unreachable|small-frames|lossy|down)$/;
+const INTERFACE_FAULT =
+  /^(?:missing|admin|carrier|silent|deaf|mute|unreachable|small-frames|lossy|impaired|standby-trial|down)$/;
 
 /** Returns the most recent failover, or null if there is none. `events` must be ordered oldest first. */
 export function lastFailover(events: readonly NodeLogEntry[]): Failover | null {

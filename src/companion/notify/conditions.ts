@@ -179,7 +179,7 @@ function nameAlarm(status: NodeStatus, fact: Fact): Naming | null {
   const subject = isOneProblem ? '' : (about.address ?? about.package ?? about.nic ?? about.net ?? about.peer ?? '');
   const nic = nets.find(({ name }) => name === subject)?.carrier ?? subject;
   if (event === 'standby-unfit' && nics.some(({ name, health }) => name === nic && health !== 'up')) return null;
-  const isShared = scope !== 'node' && event !== 'link-degraded';
+  const isShared = scope !== 'node' && event !== 'link-degraded' && event !== 'link-impaired';
   const eventKey = `${event} ${subject}`;
   return {
     event,

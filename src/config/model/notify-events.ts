@@ -49,6 +49,8 @@ export const NOTIFY_TOPICS = {
       'flapping',
       'link-degraded',
       'path-degraded',
+      'link-impaired',
+      'path-impaired',
       'path-slow',
       'cabling',
       'link-slow',

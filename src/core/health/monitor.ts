@@ -54,6 +54,7 @@ import { discardUnsteadySamples } from './quality/quality.js';
 import { noteLostFrames } from './quality/rate.js';
 import { handleProbeFrame, type FrameInput } from './quality/receiver.js';
 import { readGatewayReply } from './quality/steadiness.js';
+import { recordWitnessReply } from './quality/witness.js';
 import { logPortChanges } from './interfaces/lag-port.js';
 import { handleLinksRead, requestLinkReadingIfDue, updateSharedLinkDetails } from './link-details/readings.js';
 import { applyLinkObservation, applyCarrierPoll } from './interfaces/link.js';
@@ -74,6 +75,7 @@ import {
 import type { NicState, NicHealthVerdict } from './interfaces/nic-state.js';
 import { discardSilenceSince, measureTargetReply } from './targets/target-loss.js';
 import { capPingTargetMissCounts } from './targets/contact.js';
+import { LARGE_PING_ID } from './targets/large-pings.js';
 import { followUpTargetReply } from './targets/probes.js';
 import { recordTargetReply, readTargetReply } from './targets/target.js';
 import { fullPollIntervalMs } from './poller/window.js';
@@ -423,6 +425,7 @@ function handleTargetReply(
   const { state } = context;
   const net = state.nets[nic.net]!;
   const tracker = nic.targets[target];
+  if (id === LARGE_PING_ID) return tracker && recordWitnessReply(tracker, 'large', context.now);
   if (tracker && measureTargetReply(context, { nic, target: tracker }, to, id)) return;
   const endsSilence = recordTargetReply(context, nic, target, to);
   followUpTargetReply(context, nic, target);

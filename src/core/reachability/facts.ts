@@ -59,7 +59,12 @@ export function nextFacts(
     for (const port of Object.values(clients.ports)) port.recursUntil = NEVER;
     failedOn = [];
   }
-  const failingPorts = failing.filter(({ node }) => node === active?.node).map(portKey);
+  // No node can take over without heartbeats, and their return is the sign that the fault has ended.
+  const callsForMove = (key: string): boolean => !clients.ports[key]?.counts.restsOnHeartbeats;
+  const failingPorts = failing
+    .filter(({ node }) => node === active?.node)
+    .map(portKey)
+    .filter(callsForMove);
   const isFailing = failingPorts.length > 0 || judged.some(({ result }) => result === 'fails');
   const failingHere = isFailing ? active!.node : null;
   const failingOn = isStoppedForDependency(membership, pkg.name) ? known.facts.failingOn : failingHere;

@@ -50,6 +50,8 @@ export interface ClientCounts {
   observers: Record<string, { passes: boolean; at: Ms }>;
   /** Whether an observer has failed to connect during the present failure, so that its success ends the failure. */
   hasObserverFailed: boolean;
+  /** Set if only the failure of the heartbeats confirms that of the port, which then ends with it. */
+  restsOnHeartbeats?: true;
 }
 
 /** An observer's connections to one port. */

@@ -4,6 +4,7 @@ import type { Ms } from '../input.js';
 import type { PortFault } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
 import { isBusy, isClientExpected, RELAY_ECHO_MS, WINDOW_MS } from './client-counts.js';
+import { failsWithHeartbeats } from './handshakes.js';
 import { checksOf, pingsOf, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
 import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
@@ -73,7 +74,14 @@ function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortSt
   if (!port.isProven && !isDecisive(probed, port)) return judgeUnproven(probed, port);
   if (isLasting(counts.starved)) {
     const judgment = judgeStarved(context, probed, port, isPingFailing);
-    return judgment.verdict === 'failing' ? judgment : (persisting ?? judgment);
+    if (judgment.verdict === 'failing') {
+      delete counts.restsOnHeartbeats;
+      return judgment;
+    }
+    if (persisting !== null) return persisting;
+    if (port.protocol !== 'tcp' || !port.isProven || !failsWithHeartbeats(context, probed)) return judgment;
+    counts.restsOnHeartbeats = true;
+    return { verdict: 'failing', fault: counts.unreplied === null ? 'replies-lost' : 'no-reply' };
   }
   if (persisting !== null) return persisting;
   const hasHadNoClient = counts.servedAt === NEVER && counts.window.length === 0;
@@ -111,12 +119,14 @@ function persistingFailure(
   const pings = pingsOf(probed, port.address).map(({ index }) => context.state.probes[index]!.own.result);
   const hasEnded =
     counts.servedAt > failure.since + failure.lagMs ||
+    (counts.restsOnHeartbeats && !failsWithHeartbeats(context, probed)) ||
     (counts.hasObserverFailed && observed === 'passes') ||
     (failure.fault === 'no-listener' && port.isListening === true) ||
     (failure.fault === 'no-attempts' && !isPingFailing && pings.includes('passes'));
   if (!hasEnded) return { verdict: 'failing', fault: failure.fault };
   // The attempts that went unanswered during the failure must not prove another one.
   Object.assign(counts, { starved: null, unreplied: null, hasObserverFailed: false });
+  delete counts.restsOnHeartbeats;
   return null;
 }
 

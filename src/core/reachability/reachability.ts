@@ -21,6 +21,7 @@ import { publishOwnAddresses, readOwnAddresses } from './cluster-addresses.js';
 import { weighDerivedProbes } from './derived-probes.js';
 import { nextFacts, NO_FACTS } from './facts.js';
 import { findingOf, judgeProbes, overruledProbe, unverified, type Finding } from './finding.js';
+import { reportHandshakes } from './handshakes.js';
 import { handleOutsideResult, recordArrivals, runDueOutsideChecks } from './outside-check.js';
 import { probedPackages, type Probe, type ProbedPackage } from './plan.js';
 import { forgetPortReports, publishPorts, readPortReport } from './port-reports.js';
@@ -186,6 +187,7 @@ function runRound(context: ReachabilityContext): void {
   sendDuePings(context);
   runDueOutsideChecks(context);
   for (const pkg of probed) conclude(context, pkg);
+  reportHandshakes(context, probed);
   updateWatch(context);
   publishResults(context);
   publishPorts(context);

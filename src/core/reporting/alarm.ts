@@ -45,6 +45,13 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
     detour: { nic: string; outcome: LossOutcome } | null;
     hasTargets: boolean;
   };
+  'link-impaired': { net: string; nic: string; impairment: Impairment; port: string | null; outcome: LossOutcome };
+  'path-impaired': {
+    net: string;
+    fault:
+      | { traffic: 'multicast'; from: string; to: string }
+      | { traffic: 'tcp-udp'; nic: string; peer: string; standby: string | null; hasTried: boolean };
+  };
   'path-slow': {
     net: string;
     fault: LinkFaultStatus;
@@ -163,6 +170,9 @@ export type LossOutcome =
   | { kind: 'followed'; from: string }
   | { kind: 'can-switch'; to: string }
   | { kind: 'can-move'; package: string; to: string };
+
+/** The kind of traffic that an interface fails to carry. */
+export type Impairment = { traffic: 'multicast'; direction: 'sends' | 'receives' } | { traffic: 'tcp-udp' };
 
 export interface MissingAddress {
   address: string;

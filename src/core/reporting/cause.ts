@@ -23,6 +23,7 @@ type HealthCause =
   | 'heard-again'
   | 'heard-both-ways'
   | 'long-frames-pass'
+  | 'standby-trial'
   | 'loss-ended'
   | 'loss-test'
   | 'no-line'

@@ -11,6 +11,7 @@
  *     member 2 · state 1 · tally 8 · totals 8 · loss 2 · round trip 3 · jitter 3
  *   then, except from version 0.4.0, for each entry: delay 1 · latest round trip 3
  *   then, optionally: the time for which the NIC has been steady           4, in milliseconds
+ *   then, optionally: the tally of the full-size pings                     4
  *
  * In a frame, 4 bytes follow the HMAC. The sender's driver puts into them the microseconds from the timestamp to the
  * departure, like the correction field of IEEE 1588, and the receiver's driver takes them out. They affect only latency.
@@ -66,8 +67,23 @@ export interface PathMeasurement extends Tally {
   latest?: { delay: DelayLevel; roundTripMs: Ms };
 }
 
-/** The requests to the ping targets during a test, by ICMP and by ARP or neighbor discovery. */
-export type WitnessTallies = Record<'echo' | 'probe', Tally>;
+/** The requests to the ping targets during a test, by ICMP, by ARP or neighbor discovery, and by full-size pings. */
+export interface WitnessTallies {
+  echo: Tally;
+  probe: Tally;
+  /** It is sent only together with `steadyForMs`, which precedes it. */
+  large?: Tally;
+}
+export type WitnessKind = keyof WitnessTallies;
+
+/** Whose multicast polls the sender of a probe receives. Versions before 0.9.0 set none of these flags. */
+export interface MulticastView {
+  /** Whether it receives those of a third NIC. */
+  hearsOthers: boolean;
+  /** Whether it receives those of the probe's receiver, and whether it used to but no longer does. */
+  hearsYou: boolean;
+  missesYou: boolean;
+}
 
 /** One NIC's row of the loss matrix. The members are indexes, so it is valid only under the configuration `digest`. */
 export interface QualityReport {
@@ -79,6 +95,7 @@ export interface QualityReport {
   isAvoided: boolean;
   /** The time for which the NIC has worked without an interruption. Idle probes and versions before 0.8.0 omit it. */
   steadyForMs?: Ms;
+  multicast: MulticastView;
   witness: WitnessTallies;
   entries: { member: number; measured: PathMeasurement }[];
 }
@@ -133,7 +150,12 @@ function writeBody(writer: FieldWriter, probe: LinkProbe): void {
 
 function writeReport(writer: FieldWriter, report: QualityReport): void {
   writer.number(report.digest, 4);
-  writer.number(Number(report.sends) | (Number(report.receives) << 1) | (Number(report.isAvoided) << 2), 1);
+  const { hearsOthers, hearsYou, missesYou } = report.multicast;
+  const flags = [report.sends, report.receives, report.isAvoided, hearsOthers, hearsYou, missesYou];
+  writer.number(
+    flags.reduce((bits, isSet, i) => bits | (Number(isSet) << i), 0),
+    1,
+  );
   writeTally(writer, report.witness.echo, 2);
   writeTally(writer, report.witness.probe, 2);
   writer.number(report.entries.length, 1);
@@ -150,7 +172,9 @@ function writeReport(writer: FieldWriter, report: QualityReport): void {
     writer.number(DELAYS.indexOf(measured.latest?.delay ?? 'normal'), 1);
     writeTime(writer, measured.latest?.roundTripMs ?? null);
   }
-  if (report.steadyForMs !== undefined) writer.number(bounded(report.steadyForMs, 2 ** 32 - 1), 4);
+  if (report.steadyForMs === undefined) return;
+  writer.number(bounded(report.steadyForMs, 2 ** 32 - 1), 4);
+  if (report.witness.large) writeTally(writer, report.witness.large, 2);
 }
 
 function writeTime(writer: FieldWriter, time: Ms | null): void {
@@ -222,7 +246,8 @@ function readReport(reader: FieldReader, end: number): QualityReport {
     receives: (flags & 2) !== 0,
     isAvoided: (flags & 4) !== 0,
     ...(reader.at + 4 <= end && { steadyForMs: reader.number(4) }),
-    witness,
+    multicast: { hearsOthers: (flags & 8) !== 0, hearsYou: (flags & 16) !== 0, missesYou: (flags & 32) !== 0 },
+    witness: { ...witness, ...(reader.at + 4 <= end && { large: readTally(reader, 2) }) },
     entries,
   };
 }

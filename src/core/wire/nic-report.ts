@@ -33,6 +33,7 @@ const REASONS: readonly HealthReason[] = [
   'waiting',
   'small-frames',
   'lossy',
+  'impaired',
 ];
 
 export interface NicReport {

@@ -155,7 +155,7 @@ class NodeLanes {
       if (health === undefined) continue;
       const carries = [...this.#carried].filter(([, nic]) => nic === name).map(([address]) => address);
       const verdict = health.split(' ')[0];
-      const tone = verdict === 'down' ? 'bad' : /suspect|lossy|small-frames/.test(health) ? 'warn' : 'good';
+      const tone = verdict === 'down' ? 'bad' : /suspect|lossy|impaired|small-frames/.test(health) ? 'warn' : 'good';
       const state = nicStateLabel(health);
       const text =
         carries.length === 0 ? (health === 'up' && role === 'standby' ? 'up, standby' : state) : carries.join(', ');

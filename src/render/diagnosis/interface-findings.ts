@@ -106,7 +106,11 @@ export function interfaceFindings(status: NodeStatus, reports: readonly NodeStat
   const lossy = nics.filter(
     ({ node, reason }) => (reason === 'lossy' || reason === 'small-frames') && !reports.some((it) => it.node === node),
   );
-  const impaired = nics.filter(({ health, reason }) => health === 'up' && (reason === 'split' || reason === 'one-way'));
+  const impaired = nics.filter(({ node, health, reason }) =>
+    reason === 'impaired'
+      ? !reports.some((it) => it.node === node)
+      : health === 'up' && (reason === 'split' || reason === 'one-way'),
+  );
   return [
     ...failures,
     ...cables.map(({ net, ends }) => cableFinding(status, net, ends)),
@@ -276,7 +280,7 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
       condition: primary.health === 'up' ? 'To move it back' : `When ${primary.name} is up`,
     };
     const locks = [primary.name, carrier].map((nic) => `nic-lock ${node} ${nic}` as const);
-    const isLossy = primary.reason === 'lossy' || primary.reason === 'small-frames';
+    const isLossy = primary.reason === 'lossy' || primary.reason === 'small-frames' || primary.reason === 'impaired';
     const isHeld = (primary.heldUntil ?? now) > now || alarms.some(({ what }) => what === 'path-degraded');
     warn(
       'on-standby-nic',
@@ -287,7 +291,7 @@ function redundancyFindings({ node, now, nics, nets, alarms }: NodeStatus): Find
         ...(isLossy || isHeld
           ? { action: `baton avoids ${primary.name} until it has worked without a fault for a while.` }
           : { fix }),
-        causedBy: [...locks, isLossy ? 'alarm link-degraded' : 'alarm path-degraded'],
+        causedBy: [...locks, 'alarm link-impaired', isLossy ? 'alarm link-degraded' : 'alarm path-degraded'],
       },
     );
   }

@@ -52,6 +52,8 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   'small-frames': 'full-size frames do not get through',
   'long-frames-pass': 'full-size frames get through again',
   lossy: 'the path to the clients loses frames',
+  impaired: 'one kind of traffic does not get through',
+  'standby-trial': 'TCP and UDP fail, and another interface may carry them',
   'loss-ended': 'no more frames are lost',
   'loss-test': 'a lost frame has started a test of the links',
   missed: 'a poll frame was missed',

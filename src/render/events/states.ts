@@ -19,6 +19,7 @@ const NIC_REASONS: Readonly<Record<HealthReason, readonly [label: string, clause
   unproven: ['unverified', 'no other interface or ping target has confirmed that it works'],
   'small-frames': ['drops large frames', 'full-size frames do not get through, which suggests an MTU mismatch'],
   lossy: ['loses frames', 'it loses frames that the other interfaces do not'],
+  impaired: ['impaired', 'it fails to carry a kind of traffic that other interfaces carry'],
   missed: ['missed a poll', 'it missed a poll frame and is being tested'],
   waiting: ['recovering', 'it has carrier and must now work for the upDelay period'],
 };

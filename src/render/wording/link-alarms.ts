@@ -44,6 +44,25 @@ export function describeLossyPath(
   return `${loss}. baton cannot tell where the fault is${consequence}${hasTargets ? '' : '. A ping target would help to locate it'}`;
 }
 
+export function describeImpairedNic(
+  { net, nic, impairment, port, outcome }: AlarmFacts['link-impaired'],
+  env: AlarmPlace,
+): string | AlarmWords {
+  const failure =
+    impairment.traffic === 'multicast'
+      ? `no longer ${impairment.direction} multicast, although other interfaces do`
+      : 'did not carry TCP and UDP, although its standby does. It may write wrong checksums, or a firewall rule may name it';
+  return withOutcome(`${nic} on ${env.self.name}${port === null ? '' : ` (${port})`} ${failure}`, outcome, net, env);
+}
+
+export function describeImpairedPath({ net, fault }: AlarmFacts['path-impaired']): string {
+  if (fault.traffic === 'multicast')
+    return `on network ${net}, multicast from ${nicText(fault.from)} no longer reaches ${nicText(fault.to)}, although unicast does. baton cannot tell which end is at fault, so it moves nothing`;
+  const failure = `on network ${net}, the clients' connections and the heartbeats with ${fault.peer} both fail on ${nicText(fault.nic)}, although poll frames pass. Either the interface writes wrong checksums, or a firewall drops TCP and UDP`;
+  if (fault.standby === null) return failure;
+  return `${failure}. ${fault.hasTried ? `A move to ${fault.standby} did not help` : `baton is trying ${fault.standby}`}`;
+}
+
 function withOutcome(loss: string, outcome: LossOutcome, net: string, env: AlarmPlace): string | AlarmWords {
   if (onlyMonitors(env)) return loss;
   const movable = (command: string): AlarmWords =>

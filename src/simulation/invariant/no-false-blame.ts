@@ -10,8 +10,8 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
 export const RECENT_MS: Ms = 120_000;
 /** One burst of up to this length does not make a cable faulty. */
 const SHORT_BURST_MS: Ms = 1000;
-const BLAMING_VERDICTS: readonly string[] = ['up lossy', 'up small-frames'];
-const QUALITY_CAUSES: readonly string[] = ['lossy', 'small-frames'];
+const BLAMING_VERDICTS: readonly string[] = ['up lossy', 'up small-frames', 'up impaired'];
+const QUALITY_CAUSES: readonly string[] = ['lossy', 'small-frames', 'impaired'];
 
 /**
  * Rule S26: no healthy NIC is blamed for loss, and neither addresses nor packages leave one because of loss. A NIC is

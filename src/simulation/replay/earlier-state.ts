@@ -11,7 +11,7 @@ import { emptySummary, newPort } from '../../core/reachability/port-state.js';
 import { noTrial } from '../../core/reachability/state.js';
 import type { Hold } from '../../core/base/avoidance.js';
 import { FIRST_HOLD_FRACTION } from '../../core/health/interfaces/flap.js';
-import { FIRST_HOLD_MS } from '../../core/health/quality/judge.js';
+import { FIRST_HOLD_MS } from '../../core/health/quality/pace.js';
 import type { Ms } from '../../core/base/time.js';
 import { newSession } from '../../core/health/sessions/session.js';
 import { initialMembershipPeer } from '../../core/membership/peers/heartbeat-header.js';

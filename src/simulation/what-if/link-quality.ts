@@ -9,6 +9,8 @@ import { catalogEntry } from '../../render/alarm/catalog.js';
 const OBSERVE_MS: Partial<Record<Fault['fault'], Ms>> = {
   loss: 90_000,
   'small-frames': 30_000,
+  'drop-multicast': 30_000,
+  'bad-checksums': 30_000,
   saturate: 15_000,
   delay: 15_000,
 };

@@ -42,6 +42,7 @@ const PROBE: LinkProbe = {
     sends: true,
     receives: false,
     isAvoided: true,
+    multicast: { hearsOthers: false, hearsYou: false, missesYou: false },
     witness: { echo: tally, probe: tally },
     entries: Array.from({ length: REPORT_ENTRIES_MAX }, (_, member) => ({
       member,
@@ -99,4 +100,14 @@ test('the steady time follows the fields that version 0.7.0 reads', () => {
   const { bytes } = encodeLinkProbePart(probe);
   expect(decodeLinkProbePart(bytes)).toEqual(probe);
   expect(bytes.subarray(0, -4)).toEqual(encodeLinkProbePart(PROBE).bytes);
+});
+
+test('the multicast flags and the large pings change no field that version 0.8.0 reads', () => {
+  const old = { ...PROBE, report: { ...PROBE.report!, steadyForMs: 12_345 } };
+  const multicast = { hearsOthers: true, hearsYou: false, missesYou: true };
+  const probe = { ...old, report: { ...old.report, multicast, witness: { ...old.report.witness, large: tally } } };
+  const { bytes } = encodeLinkProbePart(probe);
+  expect(decodeLinkProbePart(bytes)).toEqual(probe);
+  const changedBits = [...encodeLinkProbePart(old).bytes].flatMap((byte, at) => byte ^ bytes[at]! || []);
+  expect(changedBits).toEqual([0b101000]);
 });

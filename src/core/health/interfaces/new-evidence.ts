@@ -23,6 +23,7 @@ type Claim = 'works' | 'recovers' | 'reaches-some' | 'reaches-nobody' | 'failed'
 
 const CLAIMS: Readonly<Record<HealthReason, Claim>> = {
   lossy: 'works',
+  impaired: 'works',
   'small-frames': 'works',
   missed: 'works',
   waiting: 'recovers',

@@ -27,7 +27,7 @@ export interface NicEvidence {
 export type NicFinding =
   | 'up'
   | Exclude<DownReason, 'missing' | 'admin' | 'carrier'>
-  | Exclude<NicUpCaveat, 'small-frames' | 'lossy'>
+  | Exclude<NicUpCaveat, 'small-frames' | 'lossy' | 'impaired'>
   | 'undecided';
 
 /**

@@ -10,6 +10,7 @@ import { steerBond } from '../bonds/steering.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
 import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
+import { receptionTimesInReport } from '../poller/connectivity.js';
 import { caveatForLoss } from '../quality/caveat.js';
 import { hasSignOfRepair } from './new-evidence.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
@@ -251,11 +252,16 @@ export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): b
 
 /**
  * Returns since when a recovering NIC has been waiting with no other NIC that could send it test frames, or `now` if
- * there is one. Without one, only the up delay can decide. Local NICs that have received no test frame do not count,
- * because the network may be dropping them.
+ * there is one. Without one, only the up delay can decide. NICs that have received no test frame recently do not
+ * count, because the network may be dropping them.
  */
 function aloneSince({ state, now }: HealthContextWithoutActions, net: NetState, nic: NicState, pollMs: Ms): Ms {
-  const others = nicsWithCarrier(state, net).some((other) => other !== nic && other.proven);
-  const peers = Object.values(net.reports).some((report) => now - report.at < 5 * pollMs);
+  const isRecent = (at: Ms): boolean => now - at < 5 * pollMs;
+  const others = nicsWithCarrier(state, net).some(
+    (other) => other !== nic && other.proven && isRecent(other.heardAnyAt),
+  );
+  const peers = Object.values(net.reports).some((report) =>
+    Object.values(receptionTimesInReport(report)).some(({ at }) => isRecent(at)),
+  );
   return others || peers ? now : nic.waitingSince;
 }

@@ -20,7 +20,7 @@ export interface NicHealthVerdict {
   since: Ms;
   /**
    * The health as a rank, where lower is better: 0 is up, 1 is up but has not yet received a test frame, 2 is up with a
-   * defect (one-way, isolated, split, lossy, small frames only, or a failure that is only reported), 3 is suspect and 4 is
+   * defect (one-way, isolated, split, lossy, impaired, small frames only, or a failure that is only reported), 3 is suspect and 4 is
    * down.
    */
   rank: number;
@@ -28,14 +28,17 @@ export interface NicHealthVerdict {
   flap?: Hold;
   /**
    * Set once the NIC has been left for its loss. Addresses do not fail back to it while it is `lossy`, nor during the
-   * hold that follows. `cleaner` lists the local NICs to which they should move now.
+   * hold that follows. `cleaner` lists the local NICs to which they should move now. With `isTrial`, nothing
+   * is known against this NIC, and the move is to show whether it is at fault.
    */
-  loss?: { state: 'lossy'; cleaner: string[] } | { state: 'held'; hold: Hold };
+  loss?: { state: 'lossy'; cleaner: string[]; isTrial?: true } | { state: 'held'; hold: Hold };
 }
 
 /** The receiving NIC's record of the poll frames from one sender. */
 export interface PollReceptionFromSender extends LossEstimate {
   at: Ms;
+  /** The arrival of the latest poll that was not a unicast answer. */
+  multicastAt?: Ms;
   sequence: number;
   round: number;
 }

@@ -78,6 +78,7 @@ const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {
   unproven: 'not verified yet',
   'small-frames': 'only small frames pass',
   lossy: 'it loses frames',
+  impaired: 'it fails to carry one kind of traffic',
   missed: 'it missed a poll frame',
   waiting: 'it has only just begun to work',
 };

@@ -35,6 +35,7 @@ export function recordPollFrame(
       if (lost <= lostMax) polls.lost += lost;
     }
     heard.round = poll.round;
+    heard.multicastAt = now;
   }
   heard.sequence = poll.sequence;
   heard.at = now;

@@ -101,9 +101,11 @@ export function sendLightPolls(context: HealthContext, net: NetState): boolean {
   const { env, state, now } = context;
   const { pollMs } = env.cluster.timing;
   const pollerKey = nicKey(env.self.name, net.poller);
+  // The polls of all NICs show which of them is better than an impaired one, and when that one is repaired.
+  const hasImpairedNic = net.nics.some((name) => state.nics[name]!.verdict.reason === 'impaired');
   for (const nic of nicsWithCarrier(state, net)) {
     const hearsPoller = now - (nic.hears[pollerKey]?.at ?? NEVER) < 1.5 * pollMs;
-    if (nic.nic === net.poller || !hearsPoller) sendPollFrame(context, net, nic, 'poll');
+    if (nic.nic === net.poller || !hearsPoller || hasImpairedNic) sendPollFrame(context, net, nic, 'poll');
   }
   return probePingTargets(context, net);
 }

@@ -7,13 +7,14 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { nicKey, nodeOf, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { hasTargetFault } from '../targets/target-quality.js';
 import { explainTable, type LocatedFault } from './faults.js';
+import { impairmentOf } from './impairment.js';
 import { hasAddresses } from './load.js';
 import { limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
 import type { NetQuality, NicQuality } from './state.js';
 import { isToTarget } from './suspects.js';
 import { buildPathTable } from './table.js';
-import type { LossOutcome } from '../../reporting/alarm.js';
+import type { AlarmFacts, LossOutcome } from '../../reporting/alarm.js';
 
 /**
  * The delays of the alarms, in samples. A move gets time to finish, so that the notification can report it, and a test
@@ -40,6 +41,43 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
   }
   if (quality.faults.some((fault) => concernsPaths(context, fault))) quality.unexplainedSince ??= now;
   else quality.unexplainedSince = null;
+}
+
+export function updateImpairmentAlarms(context: HealthContext, net: NetState, quality: NetQuality): void {
+  const { env, state, now } = context;
+  for (const name of net.nics) {
+    const nic = state.nics[name]!;
+    const own = quality.nics[name]!;
+    const impairment = impairmentOf(own);
+    const delayMs = DELAY_SAMPLES[hasAddresses(env, name) ? 'move' : 'moved'] * paceOf(env.cluster).sampleMs;
+    const key = `link-impaired ${name}`;
+    if (impairment === null) clearAlarm(context, key);
+    else if (now - own.avoided!.since >= delayMs) {
+      const port = describeSwitchPort(context, nic.key);
+      const outcome = findOutcome(context, net, nic, quality);
+      raiseAlarm(context, key, 'link-impaired', { net: net.name, nic: name, impairment, port, outcome }, impairment);
+    }
+  }
+  const fault = findUnlocatedImpairment(context, net, quality);
+  if (fault === null) clearAlarm(context, `path-impaired ${net.name}`);
+  else raiseAlarm(context, `path-impaired ${net.name}`, 'path-impaired', { net: net.name, fault }, fault);
+}
+
+function findUnlocatedImpairment(
+  { state }: HealthContextWithoutActions,
+  net: NetState,
+  { transportFault, nics }: NetQuality,
+): AlarmFacts['path-impaired']['fault'] | null {
+  if (transportFault !== undefined && state.quality?.handshakes?.[net.name] === 'fail') {
+    const { nic, peer, standby, phase } = transportFault;
+    return { traffic: 'tcp-udp', nic: state.nics[nic]!.key, peer, standby, hasTried: phase !== 'trying' };
+  }
+  for (const name of net.nics) {
+    const fault = nics[name]!.multicastFault;
+    if (fault?.isProven && !fault.isLocated)
+      return { traffic: 'multicast', from: fault.other, to: state.nics[name]!.key };
+  }
+  return null;
 }
 
 /** Returns whether the fault is this node's to report, but not that of one interface. */

@@ -133,7 +133,7 @@ function withoutOutliers(paths: readonly MeasuredPath[]): MeasuredPath[] {
 
 /** A NIC that is alone behind a lossy trunk looks faulty to all others. It is not, if it reaches its targets without loss. */
 function hasCleanWitness({ witnesses }: LossMatrix, nic: string): boolean {
-  const { sent, lost } = sumTallies(Object.values(witnesses[nic] ?? {}));
+  const { sent, lost } = sumTallies(WITNESS_KINDS.flatMap((kind) => witnesses[nic]?.[kind] ?? []));
   return sent > 0 && lost < 2;
 }
 
@@ -149,9 +149,13 @@ export function reachesTargetsWorse(matrix: LossMatrix, nic: string, other: stri
   const [own, theirs] = [matrix.witnesses[nic], matrix.witnesses[other]];
   if (own === undefined || theirs === undefined) return false;
   const explained = CLEAR_FACTOR * (worstLoss(matrix, nic, 'sends') + worstLoss(matrix, nic, 'receives'));
-  return WITNESS_KINDS.some(
-    (kind) => lossRatio(own[kind]) <= explained && isClearlyWorse(own[kind], theirs[kind], SIGNIFICANT.witness),
-  );
+  const lossy = matrix.paths.filter((path) => isLossy(path) && touches(path, nic));
+  // Small requests say nothing about large frames. A target that ignores large pings does so for both NICs.
+  const kinds = losesOnlyLarge(lossy) ? (['large'] as const) : WITNESS_KINDS;
+  return kinds.some((kind) => {
+    const [bad, good] = [own[kind], theirs[kind]];
+    return bad && good && lossRatio(bad) <= explained && isClearlyWorse(bad, good, SIGNIFICANT.witness);
+  });
 }
 
 /** Returns the two groups of NICs that lose frames only between each other, or null if there are no such groups. */

@@ -2,11 +2,16 @@
 import type { NicState } from '../interfaces/nic-state.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthState } from '../state.js';
+import { impairmentOf } from './impairment.js';
 
-/** Returns the qualifier for a NIC that is up, if it is blamed for loss. */
-export function caveatForLoss({ quality }: HealthState, { net, nic }: NicState): 'lossy' | 'small-frames' | undefined {
+/** Returns the qualifier for a NIC that is up, if it is blamed for loss or impaired. */
+export function caveatForLoss(
+  { quality }: HealthState,
+  { net, nic }: NicState,
+): 'lossy' | 'small-frames' | 'impaired' | undefined {
   const own = quality?.nets[net]?.nics[nic];
-  if (own === undefined || (own.blame.sends ?? own.blame.receives) === undefined) return undefined;
+  if (own === undefined) return undefined;
+  if ((own.blame.sends ?? own.blame.receives) === undefined) return impairmentOf(own) ? 'impaired' : undefined;
   return own.isMtuFault ? 'small-frames' : 'lossy';
 }
 

@@ -20,14 +20,14 @@ import {
   reachesTargetsWorse,
   touches,
 } from './blame.js';
+import { findUnimpairedNics, impairmentOf } from './impairment.js';
 import { hasAddresses } from './load.js';
 import { witnessTallies, type LossMatrix, type MeasuredPath } from './matrix.js';
-import { paceOf } from './pace.js';
+import { FIRST_HOLD_MS, LONGEST_HOLD_MS, paceOf } from './pace.js';
 import { lossRatio, sumTallies } from './reception.js';
 import type { Blame, NetQuality, NicQuality } from './state.js';
+import { trialDestination } from './transport.js';
 
-export const FIRST_HOLD_MS: Ms = 300_000;
-const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
 /** Loss counts as a relapse if it returns within this time after a hold, or within another hold's length. */
 const RELAPSE_WITHIN_MS: Ms = 3_600_000;
 /** A NIC that loses this fraction of only its large frames has an MTU fault. Its repair is permanent, so it gets no hold. */
@@ -123,19 +123,22 @@ function confirm(
 function updateAvoidance(context: HealthContextWithoutActions, nic: NicState, quality: NetQuality): void {
   const { env, now } = context;
   const own = quality.nics[nic.nic]!;
-  const isBad = own.blame.sends !== undefined || own.blame.receives !== undefined || own.detour !== null;
+  const isBlamed = own.blame.sends !== undefined || own.blame.receives !== undefined;
+  const isBad = isBlamed || own.detour !== null || impairmentOf(own) !== null;
   if (isBad === (own.avoided !== null)) return;
   const { until, times } = own.hold;
   const holdMs = backOffDelayMs(times - 1, FIRST_HOLD_MS, LONGEST_HOLD_MS);
   if (!isBad) {
+    if (!own.isMtuFault) own.hold = { until: own.avoided!.needsNoHold ? now : now + holdMs, times };
     own.avoided = null;
-    if (!own.isMtuFault) own.hold = { until: now + holdMs, times };
     own.isMtuFault = false;
     return;
   }
   const isRelapse = now < until + Math.max(RELAPSE_WITHIN_MS, holdMs);
   own.hold = { until, times: isRelapse ? times + 1 : 1 };
   own.avoided = { since: now, follows: findNicThatLossFollowed(context, nic, quality), cleaner: [] };
+  // This finding lasts for the length of a hold by itself.
+  if (own.transportFailedAt !== undefined) own.avoided.needsNoHold = true;
   if (hasAddresses(env, nic.nic)) quality.lastLeft = { nic: nic.key, at: now };
 }
 
@@ -165,12 +168,14 @@ function avoidedNics({ env, state, now }: HealthContextWithoutActions, net: NetS
 }
 
 function chooseCleanerNics(
-  { env, now }: HealthContextWithoutActions,
+  context: HealthContextWithoutActions,
   nic: NicState,
-  { avoided: state, detour }: NicQuality,
+  own: NicQuality,
   matrix: LossMatrix,
   avoided: readonly string[],
 ): string[] {
+  const { env, now } = context;
+  const { avoided: state, detour } = own;
   const { since, follows, cleaner } = state!;
   // If the NIC that was left still loses frames without any traffic, the two faults are unrelated.
   if (follows !== null && now - since > paceOf(env.cluster).windowMs && avoided.includes(follows))
@@ -183,7 +188,8 @@ function chooseCleanerNics(
     !matrix.paths.some(
       (path) => isLossy(path) && touches(path, other) && !avoided.includes(path.from) && !avoided.includes(path.to),
     );
-  const all = new Set([...proven, ...cleaner.filter(isStillClean)]);
+  const unimpaired = findUnimpairedNics(context, nic, own);
+  const all = new Set(unimpaired?.filter(isStillClean) ?? [...proven, ...cleaner.filter(isStillClean)]);
   return [...all].filter((other) => !avoided.includes(other)).sort();
 }
 
@@ -192,12 +198,14 @@ function updateVerdict(context: HealthContext, nic: NicState, own: NicQuality): 
   const config = bridgedNetConfig(env, nic.net);
   const { verdict } = nic;
   const local = state.nets[nic.net]!.nics.filter((name) => own.avoided?.cleaner.includes(state.nics[name]!.key));
-  if (own.hold.times > 0 && !config.quality?.reportOnly)
+  const trialTo = trialDestination(netQualityOf(state, nic.net), nic.nic);
+  if (trialTo !== null) verdict.loss = { state: 'lossy', cleaner: [trialTo], isTrial: true };
+  else if (own.hold.times > 0 && !config.quality?.reportOnly)
     verdict.loss = own.avoided ? { state: 'lossy', cleaner: local } : { state: 'held', hold: own.hold };
   else delete verdict.loss;
   const caveat = caveatForLoss(state, nic);
   const { health, reason } = verdict;
-  const isOurs = reason === 'lossy' || reason === 'small-frames';
+  const isOurs = reason === 'lossy' || reason === 'small-frames' || reason === 'impaired';
   // Another defect is just as serious, and the NIC is evaluated again when it ends.
   if (health !== 'up' || !(isOurs || (caveat !== undefined && (reason === undefined || reason === 'unproven'))))
     return false;

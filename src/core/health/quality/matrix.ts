@@ -29,7 +29,12 @@ export function limitsOf(env: { cluster: Cluster }, net: string): PathLimits {
 export const digestTag = ({ digest }: Cluster): number => parseInt(digest.slice(0, 8), 16) || 0;
 
 export function witnessTallies({ witness }: NicQuality): WitnessTallies {
-  return { echo: sumTallies(witness.map(({ echo }) => echo)), probe: sumTallies(witness.map(({ probe }) => probe)) };
+  const large = witness.flatMap((slice) => slice.large ?? []);
+  return {
+    echo: sumTallies(witness.map(({ echo }) => echo)),
+    probe: sumTallies(witness.map(({ probe }) => probe)),
+    ...(large.length > 0 && { large: sumTallies(large) }),
+  };
 }
 
 /** Returns the paths from which a probe or a report has arrived recently. */

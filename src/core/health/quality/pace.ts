@@ -3,6 +3,10 @@ import type { Ms } from '../../input.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Cluster } from '../../../config/cluster.js';
 
+/** The bounds of the time for which traffic does not return to a NIC that it has left. They do not depend on `poll`. */
+export const FIRST_HOLD_MS: Ms = 300_000;
+export const LONGEST_HOLD_MS: Ms = 64 * FIRST_HOLD_MS;
+
 export interface Pace {
   /** The interval between probes on a clean network: 2 s. */
   idleMs: Ms;

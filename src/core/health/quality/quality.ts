@@ -6,7 +6,8 @@
  *    └── a lost poll or probe ────┘                      ▼                             ▼
  *                           delivery, ping targets ─▶ table ─▶ suspects ─▶ locate ─▶ faults ─▶ alarms, dead-parts, status
  *
- * Only the upper branch moves traffic. `flapping` adds the outages of a link that keeps going down to `lossy-nets`.
+ * Only the upper branch moves traffic. `flapping` adds the outages of a link that keeps going down to `lossy-nets`, and
+ * `impairment` gives the judge the NICs that fail only one kind of traffic.
  */
 import type { LinkQualityStatus } from '../../reporting/link-status.js';
 import { retainEntries } from '../../configured/removed-names.js';
@@ -15,11 +16,13 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, qualityOf, receptions } from './access.js';
-import { updateLossAlarms, updatePathAlarms } from './alarms.js';
+import { updateImpairmentAlarms, updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
+import { isLossy as isLossyPath, losesOnlyLarge } from './blame.js';
 import { logDeadParts } from './dead-parts.js';
 import { explainTable } from './faults.js';
 import { reviewOutages } from './flapping.js';
+import { reviewImpairments } from './impairment.js';
 import { judgeLocalNics } from './judge.js';
 import { updateOwnLossyNet } from './lossy-nets.js';
 import { buildLossMatrix } from './matrix.js';
@@ -69,6 +72,7 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   quality.judgedAt = now;
   rememberNeighbors(context, net, quality);
   const hasChanged = evaluate(context, net, quality);
+  updateImpairmentAlarms(context, net, quality);
   updatePathAlarms(context, net, quality);
   logDeadParts(context, net, quality);
   return hasChanged;
@@ -84,13 +88,16 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
   const isLossy = paths.some(({ lossy }) => lossy !== null);
   if (paths.some(({ lossy, score }) => lossy === null && score > OPEN_SCORE)) extendTest(context, quality);
   if (isLossy) quality.wanted.watch = Math.max(quality.wanted.watch, now + 8 * sampleMs);
+  const hasImpairment = reviewImpairments(context, net, quality);
   const isQuiet =
     !isLossy &&
+    !hasImpairment &&
     quality.faults.length === 0 &&
     net.nics.every((name) => state.nics[name]!.verdict.loss === undefined && !quality.nics[name]?.avoided) &&
     Object.values(quality.rows).every((row) => Object.values(row.paths).every((path) => path.state !== 'lossy'));
   if (isQuiet) return false;
   const matrix = buildLossMatrix(context, net);
+  if (matrix.paths.some((path) => isLossyPath(path) && losesOnlyLarge([path]))) quality.largeLossAt = now;
   const hasChanged = judgeLocalNics(context, net, matrix);
   quality.faults = listProvenLoss(context, net, quality, matrix);
   recordOwnLoss(context, net, quality);

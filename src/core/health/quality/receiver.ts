@@ -15,6 +15,7 @@ import { countDroppedInput, NEVER, nicKey, type HealthContextWithoutActions } fr
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
 import { loadLevels, loadOnPath } from './load.js';
 import { digestTag, limitsOf } from './matrix.js';
+import { multicastViewFor } from './multicast.js';
 import { startTest, updateProbeRate } from './rate.js';
 import { closeSampleIfDue, countLateProbe, countProbe, newReception, recordRoundTrip } from './reception.js';
 import type { Reception, RemoteRow } from './state.js';
@@ -73,7 +74,11 @@ function handleProbe(
   markReceived(path.seen, sequence);
   if (isLate) countLateProbe(path, probe);
   else if (isKnown) measure(context, nic, path, probe);
-  if (isLate || probe.node === env.self.name) return null;
+  if (isLate) return null;
+  const isSibling = probe.node === env.self.name;
+  const multicast = isSibling ? multicastViewFor(context, state.nics[probe.nic]!, nic.key) : probe.report?.multicast;
+  if (multicast) pairOf(nicQualityOf(quality, nic.nic), from, now).multicast = { ...multicast, at: now };
+  if (isSibling) return null;
   if (probe.report !== null) storeRow(context, nic.net, from, probe.report);
   if (probe.asks !== 'idle') {
     quality.asked[probe.asks] = now + limitsOf(env, nic.net).pace.sampleMs * (probe.asks === 'test' ? 2 : 6);
@@ -116,7 +121,7 @@ function storeRow(
   of: string,
   report: QualityReport,
 ): void {
-  const { digest, entries, ...findings } = report;
+  const { digest, entries, multicast: _, ...findings } = report;
   if (digest !== digestTag(env.cluster)) return;
   const quality = netQualityOf(state, net);
   if (findings.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };

@@ -17,6 +17,7 @@ import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutAc
 import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
 import { loadLevels } from './load.js';
 import { digestTag, limitsOf, witnessTallies } from './matrix.js';
+import { multicastViewFor } from './multicast.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';
 import { measurePath } from './reception.js';
@@ -115,7 +116,7 @@ function nextProbe(
     time: now,
     echo: heard?.time ?? 0,
     heldMs: heard ? now - heard.at : 0,
-    report: partner.node === env.self.name ? null : reportIfDue(context, net, nic, pair),
+    report: partner.node === env.self.name ? null : reportIfDue(context, net, nic, partner, pair),
   };
 }
 
@@ -123,6 +124,7 @@ function reportIfDue(
   context: HealthContextWithoutActions,
   net: NetState,
   nic: NicState,
+  partner: Member,
   pair: Pair,
 ): QualityReport | null {
   const { env, state, now } = context;
@@ -143,6 +145,7 @@ function reportIfDue(
     receives: own.blame.receives !== undefined,
     isAvoided: own.avoided !== null,
     ...(rateUntil(quality.asked, now) !== 'idle' && { steadyForMs: steadyTimeMs(context, nic) }),
+    multicast: multicastViewFor(context, nic, partner.key),
     witness: witnessTallies(own),
     entries: entries.slice(0, REPORT_ENTRIES_MAX),
   };

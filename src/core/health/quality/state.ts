@@ -2,7 +2,7 @@
 import type { Hold } from '../../base/avoidance.js';
 import type { Ms } from '../../input.js';
 import type { LinkFaultStatus, SwitchPort } from '../../reporting/link-status.js';
-import type { PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
+import type { MulticastView, PathMeasurement, ProbeRate, QualityReport, Tally } from '../../wire/link-probe.js';
 import type { ReplayWindow } from '../heartbeats/peer-state.js';
 
 /** The probes that were due from one NIC in a short period, which begins at `at`. */
@@ -52,6 +52,8 @@ export interface Pair {
   large: number;
   reportedAt: Ms;
   reception: Reception | null;
+  /** What the other NIC's latest probe said about multicast, and when it arrived. */
+  multicast?: MulticastView & { at: Ms };
 }
 
 export type Direction = 'sends' | 'receives';
@@ -62,10 +64,36 @@ export interface Blame {
   partners: string[];
 }
 
+/** Multicast fails while unicast passes. Unless the fault `isLocated`, it may as well be that of the NIC `other`. */
+export interface MulticastFault {
+  direction: Direction;
+  isLocated: boolean;
+  other: string;
+  since: Ms;
+  /** The first time after that at which unicast passed in both directions. */
+  exchangedAt?: Ms;
+  isProven: boolean;
+}
+
+/** Heartbeats to `peer` and the clients' handshakes fail on a local NIC. `transport.ts` describes the phases. */
+export interface TransportFault {
+  nic: string;
+  peer: string;
+  standby: string | null;
+  phase: 'reported' | 'trying' | 'returning' | 'tried';
+  /** The start of the phase. */
+  since: Ms;
+}
+
+export type Handshakes = 'pass' | 'fail';
+
 export interface NicQuality {
+  multicastFault?: MulticastFault;
+  /** When a standby was found to carry the TCP and UDP traffic that this NIC did not. */
+  transportFailedAt?: Ms;
   pairs: Record<string, Pair>;
   /** The requests to the ping targets while loss is suspected, in slices of time. */
-  witness: { at: Ms; echo: Tally; probe: Tally }[];
+  witness: { at: Ms; echo: Tally; probe: Tally; large?: Tally }[];
   /** For each other NIC, the time since which a path to or from it has been lossy. */
   lossySince: Record<string, Ms>;
   /** When such a path was last lossy without another NIC being to blame. */
@@ -82,13 +110,13 @@ export interface NicQuality {
   /** Set if the NIC's frames to the ping targets cross a lossy trunk, which other NICs avoid. */
   detour: Blame | null;
   /** Set while the NIC's traffic should move. `follows` names the NIC that had just been left when this began. */
-  avoided: { since: Ms; follows: string | null; cleaner: string[] } | null;
+  avoided: { since: Ms; follows: string | null; cleaner: string[]; needsNoHold?: true } | null;
   isMtuFault: boolean;
   /** The hold that follows a loss. A relapse is counted when it begins, and sets the end of the hold when it is over. */
   hold: Hold;
 }
 
-export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries'> {
+export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries' | 'multicast'> {
   at: Ms;
   /** The measurements by sending NIC. */
   paths: Record<string, PathMeasurement>;
@@ -105,6 +133,9 @@ export interface Outage {
 }
 
 export interface NetQuality {
+  transportFault?: TransportFault;
+  /** When a lossy path was last found to lose only large frames. */
+  largeLossAt?: Ms;
   /** It is present while there are recent outages. `isProven` means that they have amounted to flapping. */
   flapping?: { outages: Outage[]; suspectedAt: Ms | null; isProven: boolean };
   /** The local NICs by their bare names. */
@@ -146,6 +177,8 @@ export interface LossyNet {
 }
 
 export interface QualityState {
+  /** Whether this node's clients complete their TCP handshakes. A network without evidence has no entry. */
+  handshakes?: Record<string, Handshakes>;
   nets: Record<string, NetQuality>;
   /** The networks in a test, and when each sends its next probes. */
   testing: Record<string, Ms>;

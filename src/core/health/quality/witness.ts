@@ -1,5 +1,6 @@
 /** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party. */
 import type { Ms } from '../../input.js';
+import type { WitnessKind } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { PingTargetTracker } from '../targets/target-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
@@ -21,7 +22,7 @@ export function recordWitnessRequest(
   { env, state, now }: HealthContextWithoutActions,
   nic: NicState,
   target: PingTargetTracker,
-  kind: 'echo' | 'probe',
+  kind: WitnessKind,
 ): void {
   const { windowMs, sampleMs } = paceOf(env.cluster);
   const quality = state.quality?.nets[nic.net];
@@ -30,17 +31,18 @@ export function recordWitnessRequest(
   const previous = (target.witness ??= {})[kind];
   target.witness[kind] = { isAnswered: false, answeredAt: previous?.answeredAt ?? null };
   // A target that is down, or ignores this kind of request, says nothing about the link.
-  if (previous?.answeredAt == null || now - previous.answeredAt > SILENT_SAMPLES * sampleMs) return;
+  const answeredAt = (kind === 'large' ? target.witness.echo : previous)?.answeredAt;
+  if (previous === undefined || answeredAt == null || now - answeredAt > SILENT_SAMPLES * sampleMs) return;
   const own = nicQualityOf(quality, nic.nic);
   if (now - (own.witness.at(-1)?.at ?? -Infinity) >= (2 * windowMs) / SLICES) {
     const slice = { at: now, echo: { sent: 0, lost: 0 }, probe: { sent: 0, lost: 0 } };
     own.witness = [...own.witness.filter(({ at }) => now - at < 2 * windowMs), slice];
   }
-  const tally = own.witness.at(-1)![kind];
+  const tally = (own.witness.at(-1)![kind] ??= { sent: 0, lost: 0 });
   tally.sent++;
   if (!previous.isAnswered) tally.lost++;
 }
 
-export function recordWitnessReply(target: PingTargetTracker, kind: 'echo' | 'probe', now: Ms): void {
+export function recordWitnessReply(target: PingTargetTracker, kind: WitnessKind, now: Ms): void {
   if (target.witness?.[kind]) target.witness[kind] = { isAnswered: true, answeredAt: now };
 }

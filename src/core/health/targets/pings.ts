@@ -10,6 +10,7 @@ import type { Ms } from '../../input.js';
 import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
 import { NEVER, type HealthContext } from '../state.js';
 import { recordRequest, RESOLVED_WITHIN } from './contact.js';
+import { sendLargePingIfNeeded } from './large-pings.js';
 import { openTargetRequest } from './target-loss.js';
 import { admitRequest } from './target-rate.js';
 import type { TargetPath } from './target-path.js';
@@ -41,6 +42,7 @@ export function pingIfAllowed(context: HealthContext, path: TargetPath): boolean
   const isResting = !isUnderTest(state, path.nic.net) && now < (path.target.pings.restUntil ?? NEVER);
   if (isResting || !mayResolve(path, now)) return false;
   sendPing(context, path);
+  sendLargePingIfNeeded(context, path);
   return true;
 }
 

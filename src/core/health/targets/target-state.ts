@@ -1,6 +1,6 @@
 /** Defines what a NIC knows about one ping target. Each part is written only by the file that it names. */
 import type { Ms } from '../../input.js';
-import type { Tally } from '../../wire/link-probe.js';
+import type { Tally, WitnessKind } from '../../wire/link-probe.js';
 import type { LossEstimate } from '../poller/loss-estimate.js';
 
 export interface PingTargetTracker {
@@ -11,7 +11,7 @@ export interface PingTargetTracker {
   /** The ARP requests and neighbor solicitations (`probes.ts`). */
   probes: TargetProbes;
   /** During a loss test, whether the latest request of each kind was answered, and when any last was (`witness.ts`). */
-  witness?: Partial<Record<'echo' | 'probe', { isAnswered: boolean; answeredAt: Ms | null }>>;
+  witness?: Partial<Record<WitnessKind, { isAnswered: boolean; answeredAt: Ms | null }>>;
   /** The measurement of loss and round-trip time (`target-loss.ts`). It is absent before the first request. */
   quality?: TargetQuality;
 }

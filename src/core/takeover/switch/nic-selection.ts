@@ -1,6 +1,6 @@
 /**
  * Chooses which interface should carry a network's addresses. The addresses leave an interface automatically in three
- * cases: it is down and another interface is not; it loses frames and another interface is
+ * cases: it is down and another interface is not; it loses frames or is impaired, and another interface is
  * measured to be clean; or the primary interface is up again and takes them back. Verdicts such as split, one-way, isolated,
  * unproven and suspect never cause a move. Among several candidates, the verdict with the lowest `rank` is the best.
  */
@@ -82,7 +82,12 @@ function leaveLossyNic(
   const { best } = bestAlternativeNic(context, own, net.active, Infinity, isClean);
   if (best === null) return null;
   const evidence = { [net.active]: healthWithReason(current), [best]: healthWithReason(context.verdict(best)) };
-  return { do: 'switch', to: best, cause: current.reason === 'small-frames' ? 'small-frames' : 'lossy', evidence };
+  return { do: 'switch', to: best, cause: causeOfLeaving(current), evidence };
+}
+
+function causeOfLeaving({ reason, loss }: NicHealthVerdict): Cause {
+  if (loss?.state === 'lossy' && loss.isTrial) return 'standby-trial';
+  return reason === 'small-frames' || reason === 'impaired' ? reason : 'lossy';
 }
 
 function leaveFailedNic(
@@ -191,7 +196,10 @@ function considerFailback(
  */
 export function isPrimaryFitForFailback(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
   const primary = context.verdict(own.primary);
-  if (primary.health !== 'up' || primary.rank > context.verdict(net.active).rank) return false;
+  const active = context.verdict(net.active);
+  if (primary.health !== 'up' || primary.rank > active.rank) return false;
+  // A standby that has lost only its witnesses is not known to be worse than a primary that has received nothing.
+  if (primary.reason === 'unproven' && active.reason === 'isolated') return false;
   return (
     earliestFailbackAt(context, own) <= context.now && reasonNicCannotTakeAddresses(context, own, own.primary) === null
   );

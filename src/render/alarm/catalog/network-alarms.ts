@@ -3,6 +3,8 @@ import { joinWithAnd } from '../../text/words.js';
 import { type AlarmEntries, advised } from '../entry.js';
 import {
   describeCablingError,
+  describeImpairedNic,
+  describeImpairedPath,
   describeLossyNic,
   describeLossyPath,
   describeSlowLink,
@@ -78,6 +80,35 @@ export const NETWORK_ALARMS = {
     page: 'docs/configuring/link-quality.md',
     isAboutQuality: true,
     text: describeLossyPath,
+  },
+  'link-impaired': {
+    title: 'Interface is impaired',
+    news: ['{nic} on {node} is impaired', '{nic} on {node} is no longer impaired'],
+    scope: 'several',
+    per: ['node', 'nic'],
+    meaning:
+      'An interface fails to carry multicast, or TCP and UDP, although it used to and other interfaces still do.',
+    effect: 'Until the traffic has moved, new clients cannot find the addresses, or no client can connect.',
+    action:
+      'For multicast, check storm control and snooping on the switch port. For TCP and UDP, check the firewall, and turn off checksum offloading with `ethtool -K`.',
+    page: 'docs/configuring/link-quality.md',
+    isAboutQuality: true,
+    explains: ['network'],
+    text: describeImpairedNic,
+  },
+  'path-impaired': {
+    title: 'Network path is impaired',
+    news: ['A path on {net} is impaired', 'No path on {net} is impaired'],
+    scope: 'several',
+    per: ['net'],
+    meaning:
+      'Multicast, or TCP and UDP, fail on a path that carries other frames, and nothing shows which end is at fault.',
+    effect: 'Without multicast, new clients may not find the addresses. Without TCP and UDP, no client can connect.',
+    action:
+      'For multicast, check storm control and snooping on both switch ports. For TCP and UDP, check the firewall, and turn off checksum offloading with `ethtool -K`.',
+    page: 'docs/configuring/link-quality.md',
+    isAboutQuality: true,
+    text: describeImpairedPath,
   },
   'path-slow': {
     title: 'Network path is slow',

@@ -1,0 +1,127 @@
+/**
+ * Finds a NIC that still exchanges unicast frames, but no longer multicast ones, which new clients need to find an address.
+ * The polls are multicast and the probes are unicast, and each probe says whose polls its sender receives. One silent
+ * direction between two NICs may be the fault of either end, so a NIC is blamed only on the word of a third.
+ */
+import type { Ms } from '../../input.js';
+import type { MulticastView } from '../../wire/link-probe.js';
+import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
+import { NEVER, nodeOf, type HealthContextWithoutActions } from '../state.js';
+import { nicQualityOf } from './access.js';
+import { paceOf } from './pace.js';
+import type { MulticastFault, NetQuality, NicQuality } from './state.js';
+
+/** A NIC receives a sender's multicast if a poll has arrived within this many intervals. */
+const RECENT_POLLS = 3;
+/** Unicast must pass for this many samples while multicast does not. */
+const PROOF_SAMPLES = 6;
+
+/** What another NIC has said about multicast. `exchangedAt` is the latest time at which unicast passed in both directions. */
+interface Witness extends MulticastView {
+  key: NicKey;
+  at: Ms;
+  exchangedAt: Ms;
+}
+
+interface Finding extends Pick<MulticastFault, 'direction' | 'isLocated'> {
+  witness: Witness;
+}
+
+function isRecent({ env, now }: HealthContextWithoutActions, at: Ms | undefined): boolean {
+  return now - (at ?? NEVER) < RECENT_POLLS * env.cluster.timing.pollMs;
+}
+
+/** Returns what a local NIC can tell the NIC `other` about multicast. */
+export function multicastViewFor(context: HealthContextWithoutActions, nic: NicState, other: NicKey): MulticastView {
+  const heardAt = nic.hears[other]?.multicastAt;
+  const hearsYou = isRecent(context, heardAt);
+  let hearsOthers = false;
+  for (const key in nic.hears) hearsOthers ||= key !== other && isRecent(context, nic.hears[key]!.multicastAt);
+  return { hearsOthers, hearsYou, missesYou: heardAt !== undefined && !hearsYou };
+}
+
+function lastMulticastAt({ hears }: NicState): Ms {
+  return Object.values(hears).reduce((latest, { multicastAt = NEVER }) => Math.max(latest, multicastAt), NEVER);
+}
+
+function listWitnesses({ env, now }: HealthContextWithoutActions, { pairs }: NicQuality): Witness[] {
+  const freshAfter = now - paceOf(env.cluster).outageMs;
+  const fresh = Object.entries(pairs).flatMap(([key, { multicast, reception }]): Witness | [] =>
+    multicast && multicast.at > freshAfter ? { ...multicast, key, exchangedAt: reception?.echo ?? NEVER } : [],
+  );
+  return fresh.sort((a, b) => b.exchangedAt - a.exchangedAt);
+}
+
+function findReceiveFault(context: HealthContextWithoutActions, nic: NicState, all: Witness[]): Finding | null {
+  const { env, state } = context;
+  const heardAt = lastMulticastAt(nic);
+  if (heardAt === NEVER || isRecent(context, heardAt)) return null;
+  const witnesses = all.filter(({ at }) => at > heardAt + RECENT_POLLS * env.cluster.timing.pollMs);
+  const isLocal = ({ key }: Witness): boolean => nodeOf(key) === env.self.name;
+  // A sibling that receives only this NIC has lost the same senders, and sends no multicast of its own.
+  const isShared = witnesses.some((it) => isLocal(it) && it.hearsYou && !it.hearsOthers);
+  const third = isShared ? undefined : witnesses.find(({ hearsOthers }) => hearsOthers);
+  if (third !== undefined) return { direction: 'receives', isLocated: true, witness: third };
+  // Every node has a NIC that polls. If its node has blamed it, there is nothing left to report here.
+  const rows = state.quality?.nets[nic.net]?.rows;
+  const sender = witnesses.find((it) => !isLocal(it) && state.senders[it.key]?.poller && !rows?.[it.key]?.isAvoided);
+  return sender === undefined ? null : { direction: 'receives', isLocated: false, witness: sender };
+}
+
+function findSendFault(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+  witnesses: Witness[],
+): Finding | null {
+  const run = net.multicasts?.[nic.key];
+  if (run === undefined || !isRecent(context, run.at) || witnesses.some(({ hearsYou }) => hearsYou)) return null;
+  const owedAt = run.since + RECENT_POLLS * context.env.cluster.timing.pollMs;
+  const witness = witnesses.find(({ at, missesYou, hearsOthers }) => at > owedAt && missesYou && hearsOthers);
+  return witness === undefined ? null : { direction: 'sends', isLocated: true, witness };
+}
+
+/** Updates `multicastFault` of a local NIC. */
+export function reviewMulticast(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  quality: NetQuality,
+  nic: NicState,
+): void {
+  const { env, now } = context;
+  const own = nicQualityOf(quality, nic.nic);
+  if (nic.verdict.health === 'down') return void delete own.multicastFault;
+  const witnesses = listWitnesses(context, own);
+  const known = own.multicastFault;
+  // The loss of the witnesses is no sign of a repair.
+  if (known?.isProven && known.isLocated) {
+    const isRepaired =
+      known.direction === 'receives'
+        ? isRecent(context, lastMulticastAt(nic))
+        : witnesses.some(({ hearsYou }) => hearsYou);
+    if (isRepaired) delete own.multicastFault;
+    return;
+  }
+  const findings = [findReceiveFault(context, nic, witnesses), findSendFault(context, net, nic, witnesses)];
+  const finding = findings.find((it) => it?.isLocated) ?? findings[0];
+  if (!finding) return void delete own.multicastFault;
+  const { direction, isLocated, witness } = finding;
+  const isSame = known?.direction === direction && known.isLocated === isLocated;
+  const fault = isSame ? known : { direction, isLocated, other: witness.key, since: now, isProven: false };
+  own.multicastFault = fault;
+  if (fault.isProven) return;
+  const { sampleMs, outageMs } = paceOf(env.cluster);
+  // When an outage ends, a probe may arrive before the first poll, so the proof begins only with that probe.
+  if (witness.exchangedAt > fault.since) fault.exchangedAt ??= witness.exchangedAt;
+  fault.isProven = witness.exchangedAt - (fault.exchangedAt ?? Infinity) >= PROOF_SAMPLES * sampleMs;
+  if (now - fault.since < 2 * outageMs) quality.wanted.watch = Math.max(quality.wanted.watch, now + 2 * sampleMs);
+}
+
+/** Returns the NICs that have shown that they carry multicast in the direction in which this one does not. */
+export function nicsCarryingMulticast(context: HealthContextWithoutActions, nic: NicState, own: NicQuality): NicKey[] {
+  const carries = ({ key, hearsOthers, hearsYou }: Witness): boolean =>
+    own.multicastFault?.direction === 'sends'
+      ? isRecent(context, nic.hears[key]?.multicastAt)
+      : hearsOthers || hearsYou;
+  return listWitnesses(context, own).flatMap((it) => (carries(it) ? it.key : []));
+}
