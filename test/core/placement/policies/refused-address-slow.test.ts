@@ -57,7 +57,9 @@ test.for([
   for (const node of ['alpha', 'beta']) {
     const known = await status(node);
     expect(known.packages[0]!.addressesRefused).toEqual([VIRTUAL_IPV6]);
-    expect(serviceStates(known)).toMatchObject([{ cause: 'address', reason: expect.stringContaining('refuses') }]);
+    expect(serviceStates(known)).toMatchObject([
+      { cause: 'address', reason: 'the kernel of alpha refuses to add fd77::100' },
+    ]);
   }
   expect([moves(), lab.currentOwner(VIRTUAL_IP)]).toEqual([[], 'alpha']);
   await lab.clearFault(parseFault('disable-ipv6 alpha'));
