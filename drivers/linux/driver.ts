@@ -39,7 +39,10 @@ import { NetworkIo, type NetworkIoConfig } from './sockets/network-io.js';
 import { encodeHeartbeatFrame } from '../../src/core/wire/heartbeat-frame.js';
 
 export type DaemonHandledAction =
-  | Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'store-leased' | 'exit' }>
+  | Extract<
+      Action,
+      { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'store-leased' | 'store-default-routes' | 'exit' }
+    >
   | ConfigFileAction;
 
 /** The driver settings that come from the configuration file. */
@@ -413,6 +416,7 @@ export class LinuxDriver implements Driver {
       case 'answer-operator':
       case 'tell-listeners':
       case 'store-leased':
+      case 'store-default-routes':
         return this.#options.local(action);
       case 'exit':
         this.#exiting = true;

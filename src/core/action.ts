@@ -6,7 +6,7 @@
 import type { BondAction } from './io/bond-io.js';
 import type { Cause } from './reporting/cause.js';
 import type { CheckTarget, PackageProgram } from '../config/cluster.js';
-import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
+import type { KnownDefaultRoute, Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter/arbiter-record.js';
 import type { JournalEntry } from './status.js';
 import type { ProbeAction } from './io/probe-io.js';
@@ -213,6 +213,8 @@ export type Action =
   | { kind: 'store'; id: number; record: unknown }
   /** Writes the list of the node's leased addresses to disk. The next daemon receives it with `started`. */
   | { kind: 'store-leased'; addresses: string[] }
+  /** The same for the node's default routes. */
+  | { kind: 'store-default-routes'; routes: KnownDefaultRoute[] }
   /** Sends a request to the arbiter, one at a time. If there is no response within `withinMs`, the answer is `unknown`. */
   | { kind: 'ask-arbiter'; id: number; request: ArbiterRequest; withinMs: Ms }
   /**

@@ -351,6 +351,8 @@ export type Input =
       inherited?: string[];
       /** The addresses of the last `store-leased` action. It is absent if there are none. */
       leased?: string[];
+      /** The routes of the last `store-default-routes` action. It is absent if there are none. */
+      defaultRoutes?: KnownDefaultRoute[];
     }
   /**
    * Reports the current kernel state of the listed NICs, including the macvlans of virtual IPs. Configured NICs
@@ -515,3 +517,10 @@ export function isNicTrafficInput({ kind }: Input): boolean {
 
 /** The routing protocol number that marks the routes that are resources of packages. */
 export const PACKAGE_ROUTE_PROTOCOL = 184;
+
+/** A default route of the main table that the node has had, with its network and its gateways. */
+export interface KnownDefaultRoute {
+  family: 4 | 6;
+  net: string;
+  via: string[];
+}

@@ -11,6 +11,7 @@
  *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/native/request-thread.c)
  *          └─ serial ── only if there is a serial line                      (drivers/linux/serial)
  */
+import type { KnownDefaultRoute } from '../core/input.js';
 import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -44,7 +45,7 @@ import { HookRecords } from './hooks/hook-records.js';
 import { endHandBack, isHandingBack, packagesUnderKeepalived } from './hooks/keepalived-handover.js';
 import { EARLIER_HOOKS_WAIT_MS, HookRunner, STOP_HOOKS_WAIT_MS } from './hooks/hook-runner.js';
 import { Journal } from './logging/journal.js';
-import { LeasedAddressFile } from './leased-file.js';
+import { DEFAULT_ROUTES, LEASED_ADDRESSES, ListFile } from './list-file.js';
 import { LinkHistoryLog } from './link-history/history-log.js';
 import { watchKeyFile } from './key-file.js';
 import { logEvent, openLog } from './logging/log.js';
@@ -119,7 +120,8 @@ class Daemon {
   readonly #removedPackageHooks: readonly HookTransition[];
   readonly #engine: EngineHandle;
   readonly #recorder: FlightRecorder;
-  readonly #leased: LeasedAddressFile;
+  readonly #leased: ListFile<string>;
+  readonly #defaultRoutes: ListFile<KnownDefaultRoute>;
   readonly #linkHistory: LinkHistoryLog;
   readonly #services: MainThreadServices;
   readonly #files: ConfigFileCoordinator;
@@ -175,7 +177,10 @@ class Daemon {
     this.#hookRecords = hookRecords;
     this.#removedPackageHooks = earlier?.removals ?? [];
     this.#hooks = new HookRunner(hookRecords, (entry) => this.#journal.add({ at: monotonicMs(), ...entry }));
-    this.#leased = new LeasedAddressFile(stateDir, ({ message }) =>
+    this.#defaultRoutes = new ListFile(stateDir, DEFAULT_ROUTES, ({ message }) =>
+      this.#log.warn(`batond cannot record the default routes, so it may not miss one after a reboot: ${message}`),
+    );
+    this.#leased = new ListFile(stateDir, LEASED_ADDRESSES, ({ message }) =>
       this.#log.warn(`batond cannot record which addresses are leased, so it may add one after a reboot: ${message}`),
     );
     this.#engine = new EngineHandle(
@@ -186,6 +191,7 @@ class Daemon {
         keepalivedPackages,
         lastAliveAt,
         leased: this.#leased.read(),
+        defaultRoutes: this.#defaultRoutes.read(),
       }),
       (entry) => this.#journal.add(entry),
       () => this.#log,
@@ -243,7 +249,15 @@ class Daemon {
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await hooksEnded;
-    const writers = [this.#journal, this.#recorder, this.#linkHistory, this.#leased, this.#files, this.#logging];
+    const writers = [
+      this.#journal,
+      this.#recorder,
+      this.#linkHistory,
+      this.#leased,
+      this.#defaultRoutes,
+      this.#files,
+      this.#logging,
+    ];
     await Promise.all(writers.map((writer) => writer.close()));
     this.#stopTimeout.close();
     if (this.#ending === 're-exec') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
@@ -286,6 +300,7 @@ class Daemon {
     engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onLeased = (addresses) => this.#leased.write(addresses);
+    engine.onDefaultRoutes = (routes) => this.#defaultRoutes.write(routes);
     engine.onHook = (transition) =>
       this.#hooks.add(this.#isLeftToKeepalived(transition) ? { ...transition, isAdopted: true } : transition);
     engine.onFile = (action) => this.#files.perform(action);
@@ -409,7 +424,10 @@ class Daemon {
 function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
   ready: PreflightResult,
-  earlier: Pick<EngineSettings, 'runs' | 'hookStates' | 'keepalivedPackages' | 'leased' | 'lastAliveAt'>,
+  earlier: Pick<
+    EngineSettings,
+    'runs' | 'hookStates' | 'keepalivedPackages' | 'leased' | 'defaultRoutes' | 'lastAliveAt'
+  >,
 ): EngineSettings {
   const { cluster, node, keys, record, inherited, draft } = ready;
   const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };

@@ -1,5 +1,5 @@
 /**
- * Checks which of the scripts, units, agents, users and mount points that packages need exist on this host. Each gets a
+ * Checks which of the scripts, units, agents, users, mount points and addresses that packages need exist on this host. Each gets a
  * digest that can be compared across nodes.
  */
 import { createHash } from 'node:crypto';
@@ -12,6 +12,7 @@ import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
 import type { PackagePrerequisites, Input, Ms } from '../core/input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
 import { checkUserCanRun } from './programs/command-readiness.js';
+import { routeSourcesOf } from './programs/route-sources.js';
 import { READ_WITHOUT_WAITING, readRegularFile } from '../config/reading/bounded-file.js';
 
 const CHECK_INTERVAL_MS: Ms = 30_000;
@@ -131,6 +132,9 @@ export function watchPrerequisites(
     for (const pkg of mine)
       for (const need of packagePrerequisites(pkg))
         if (!isStopped) (packages[pkg.name] ??= {})[describePrerequisite(need)] = await prerequisiteDigest(need);
+    for (const pkg of mine)
+      for (const { address, isPresent } of routeSourcesOf(cluster, node, pkg))
+        (packages[pkg.name] ??= {})[`the source address ${address} of a route`] = isPresent ? PRESENT : null;
     if (isStopped) return;
     if (JSON.stringify(packages) !== lastReported) handleInput({ kind: 'equipment-seen', packages });
     lastReported = JSON.stringify(packages);

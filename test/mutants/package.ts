@@ -209,4 +209,18 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     aim: 'stale-standby',
     seed: 2,
   },
+  {
+    name: 'full-standby-counts-as-ready',
+    plants: 'the status says nothing about a package whose standby nodes have no room for it',
+    edits: [
+      {
+        file: 'src/core/placement/reporting/failover-readiness.ts',
+        find: "const mayLackRoom = pkg.givesWay || pkg.failover === 'manual';",
+        replace: 'const mayLackRoom = true;',
+      },
+    ],
+    caughtBy: ['L16'],
+    aim: 'scarce-room',
+    seed: 10,
+  },
 ];

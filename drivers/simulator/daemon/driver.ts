@@ -243,6 +243,7 @@ export class SimulatorDriver implements Driver {
       bootMark: boot === undefined ? null : (JSON.parse(boot) as unknown),
       hostUpMs: host.clock.now - host.bootedAt,
       ...(runs.length > 0 && { runs }),
+      ...(disk.defaultRoutes.length > 0 && { defaultRoutes: [...disk.defaultRoutes] }),
       ...(disk.leased.length > 0 && { leased: [...disk.leased] }),
       ...(this.#options.probesBeforeClaim && { inherited: [] }),
     });
@@ -351,6 +352,9 @@ export class SimulatorDriver implements Driver {
         case 'run-agent':
         case 'end-agent':
           this.#runAgent(action);
+          break;
+        case 'store-default-routes':
+          this.#options.disk.defaultRoutes = action.routes;
           break;
         case 'store-leased':
           this.#options.disk.leased = action.addresses;

@@ -2,7 +2,7 @@
  * Simulates a host's state directory, which holds one record that is replaced atomically. Synced data survives a power
  * loss, the write in progress may or may not survive, and queued writes are lost.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { KnownDefaultRoute, Ms } from '../../../src/core/input.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';
 
@@ -27,6 +27,8 @@ export class SimulatedStateDisk {
   slowness = 1;
   /** The content of `leased.json`. */
   leased: readonly string[] = [];
+  /** The content of `default-routes.json`. */
+  defaultRoutes: readonly KnownDefaultRoute[] = [];
   readonly #sim: SimulationEnvironment;
   readonly #random: Random;
   #text: string | null = null;

@@ -2,6 +2,7 @@ import { Args, Flags, type Interfaces } from '@oclif/core';
 import type { Control } from '../../client/control.js';
 import { parseDuration } from '../../config/values/duration.js';
 import { parseClusterFile, type ClusterFile } from '../../config/parse.js';
+import { noHealthyStandbyWarnings } from '../../render/diagnosis/standby-findings.js';
 import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { yesFlag } from '../confirmation.js';
@@ -84,6 +85,7 @@ export default class Apply extends ApplyConfigCommand {
         `--confirm: found "${flags.confirm}"; expected a duration of 5s or more, such as 5m`,
         EXIT.usage,
       );
+    const warnedBefore = await this.standbyWarnings(flags['run-dir']);
     const { revision, plan } = await this.withDaemon(flags['run-dir'], async (control) => {
       if (flags.keep) return { revision: await this.order(control, flags, { does: 'keep' }) };
       return flags.reload
@@ -93,7 +95,18 @@ export default class Apply extends ApplyConfigCommand {
     const state = await this.awaitOutcome(revision, flags);
     if (flags.reload && state === 'settled') await this.save(flags['run-dir']);
     this.log(applyResultText(revision, state));
+    // Only a cluster that runs the new file can tell what it would survive.
+    const warnings = state === 'settled' ? await this.standbyWarnings(flags['run-dir']) : [];
+    for (const text of warnings.filter((it) => !warnedBefore.includes(it))) this.log(`Warning: ${text}.`);
     return { revision, state, ...(plan && { plan }) };
+  }
+
+  /** Returns nothing if the daemon does not answer, which is no reason to fail the command. */
+  private standbyWarnings(runDir: string): Promise<string[]> {
+    return this.withDaemon(runDir, (control) => control.status()).then(
+      ({ status }) => status.packages.flatMap(noHealthyStandbyWarnings),
+      () => [],
+    );
   }
 
   /** Automation skips the rehearsal, and may deploy a check before its service. */

@@ -266,6 +266,8 @@ export function handleInput(context: HealthContext, input: Input): void {
       state.stopping = input.how === 'stop';
       return;
     case 'started':
+      if (input.defaultRoutes) state.storedDefaultRoutes = input.defaultRoutes;
+      return;
     case 'host-changed':
     case 'persisted':
     case 'arbiter-answered':

@@ -7,7 +7,7 @@ import type { MissingRoute } from '../wire/health-flags.js';
 import type { HealthInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import type { NodeEnvironment } from '../environment.js';
-import type { CheckFailure, Ms } from '../input.js';
+import type { KnownDefaultRoute, CheckFailure, Ms } from '../input.js';
 import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
@@ -174,6 +174,8 @@ export interface HealthState {
    * seen.
    */
   waysOut: Record<string, DefaultRouteState>;
+  /** The default routes that are on disk, which at first are those of the previous daemon. */
+  storedDefaultRoutes?: KnownDefaultRoute[];
   /** The address families that have a default route only through interfaces that baton does not manage. */
   otherDefaultRoutes?: (4 | 6)[];
   /** Absent if no routed package lacks a route on this node. */

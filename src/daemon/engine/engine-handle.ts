@@ -1,4 +1,5 @@
 /** The main thread's interface to the engine thread. It sends numbered requests, and receives replies and notifications. */
+import type { KnownDefaultRoute } from '../../core/input.js';
 import type bunyan from 'bunyan';
 import type { Worker } from 'node:worker_threads';
 import type { AgentAction } from '../../../drivers/agent/agent-port.js';
@@ -28,6 +29,7 @@ export class EngineHandle {
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
   onLeased: (addresses: string[]) => void = () => {};
+  onDefaultRoutes: (routes: KnownDefaultRoute[]) => void = () => {};
   onHook: (transition: HookTransition) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
   onFile: (action: ConfigFileAction) => void = () => {};
@@ -147,6 +149,9 @@ export class EngineHandle {
         break;
       case 'agent':
         this.onAgent(message.action);
+        break;
+      case 'default-routes':
+        this.onDefaultRoutes(message.routes);
         break;
       case 'leased':
         this.onLeased(message.addresses);

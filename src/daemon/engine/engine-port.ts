@@ -5,7 +5,7 @@ import type { ConfigFileAction } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { WakeUpLatency } from '../../client/document.js';
 import type { KeyId } from '../../core/wire/crypto.js';
-import type { Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
+import type { KnownDefaultRoute, Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import type { JournalEntry, NodeStatus } from '../../core/status.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
@@ -41,6 +41,8 @@ export interface EngineSettings {
   inherited?: string[];
   /** The node's addresses that earlier daemon processes found to be leased. */
   leased?: string[];
+  /** The default routes that earlier daemon processes saw. */
+  defaultRoutes?: KnownDefaultRoute[];
   /** The states that earlier daemon processes last told the packages' hooks. */
   hookStates: ReadonlyMap<string, HookState>;
   /** The packages with hooks that keepalived is running on this host, as master or as backup. */
@@ -85,6 +87,7 @@ export type MessageFromEngine =
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'listeners'; package: string; news: PlannedMoveNotice }
   | { say: 'leased'; addresses: string[] }
+  | { say: 'default-routes'; routes: KnownDefaultRoute[] }
   | { say: 'agent'; action: AgentAction }
   | { say: 'hook'; transition: HookTransition }
   | { say: 'arbiter'; action: ArbiterAction }

@@ -167,11 +167,12 @@ class Engine {
 
   async run(): Promise<void> {
     if (this.#recording) this.#startRecording(false);
-    const { runs, inherited, leased } = this.#settings;
+    const { runs, inherited, leased, defaultRoutes } = this.#settings;
     const found = {
       ...(runs.length > 0 && { runs }),
       ...(inherited && { inherited }),
       ...(leased?.length && { leased }),
+      ...(defaultRoutes?.length && { defaultRoutes }),
     };
     await this.#driver.open((input) => this.#handleInput(input.kind === 'started' ? { ...input, ...found } : input));
     this.#sendToMain({ say: 'ready' });
@@ -299,6 +300,9 @@ class Engine {
         break;
       case 'tell-listeners':
         this.#sendToMain({ say: 'listeners', package: action.package, news: action.news });
+        break;
+      case 'store-default-routes':
+        this.#sendToMain({ say: 'default-routes', routes: action.routes });
         break;
       case 'store-leased':
         this.#sendToMain({ say: 'leased', addresses: action.addresses });

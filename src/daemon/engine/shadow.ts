@@ -52,6 +52,7 @@ export function suppressActionsInShadowMode(
       case 'watch-clients':
       case 'persist':
       case 'store-leased':
+      case 'store-default-routes':
       case 'read-file':
       case 'take-file':
       case 'take-draft':

@@ -7,10 +7,18 @@ import { parseAddress } from '../../config/values/address.js';
 import { isLinkLocal, samePrefix } from '../../core/wire/ip.js';
 import { listHostNics, type HostNic } from '../host.js';
 import type { ProgramFinding } from './program-finding.js';
+import { routeSourcesOf } from './route-sources.js';
 import { checkRouteSyntax } from './route-syntax.js';
 
 export async function checkPackageRoutes(cluster: Cluster, self: ClusterNode, pkg: Package): Promise<ProgramFinding[]> {
   const found = await checkRouteSyntax(pkg, 'this-host');
+  for (const { address, route, isPresent } of routeSourcesOf(cluster, self.name, pkg))
+    if (!isPresent)
+      found.push({
+        severity: 'warning',
+        text: `package ${pkg.name} cannot start on this host, because its route "${route}" needs the address ${address}`,
+        fix: `remove "src ${address}" from the route, or name a virtual IP there`,
+      });
   if (pkg.dependsOn.length > 0) return found;
   let mayReachMore = false;
   for (const resource of pkg.resources.filter(({ kind }) => kind !== 'address')) {

@@ -67,6 +67,9 @@ function causesOf({ node: self, peers }: NodeStatus, blocker: Reason): Topic[] {
   if (blocker.code === 'locked') return [`lock ${blocker.what} ${blocker.name}`];
   if (isReasonAbout('program', blocker)) return ['alarm program-failed'];
   if (!('node' in blocker) || isLackOfFencing(blocker)) return [];
+  // The host configures its default route together with an interface, and loses it with that interface.
+  if (blocker.code === 'test-failed' && (blocker.test === 'ipv4-route' || blocker.test === 'ipv6-route'))
+    return [`nics ${blocker.node}`, `node ${blocker.node}`];
   return [isReasonAbout('network', blocker) ? `nics ${blocker.node}` : `node ${blocker.node}`];
 }
 

@@ -25,6 +25,7 @@ import { QUORUM_SWITCH_STRATEGIES } from './aim/quorum-switch.js';
 import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
+import { SCARCE_ROOM_STRATEGIES } from './aim/scarce-room.js';
 import { SHORT_SILENCE_STRATEGIES } from './aim/short-silence.js';
 import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
 import { SERVICE_PORT_STRATEGIES } from './aim/service-ports.js';
@@ -60,6 +61,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...SERVICE_PORT_STRATEGIES,
   ...FAULTY_PATH_STRATEGIES,
   ...NO_TARGET_STRATEGIES,
+  ...SCARCE_ROOM_STRATEGIES,
 };
 
 const SHARE = 0.2;

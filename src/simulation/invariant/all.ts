@@ -51,6 +51,7 @@ import { OutageNoticedInvariant } from './outage-noticed.js';
 import { FaultLocatedInvariant } from './fault-located.js';
 import { NoFalseBlameInvariant } from './no-false-blame.js';
 import { LossyLinkLeftInvariant } from './lossy-link-left.js';
+import { ReadyMeansSurvivesInvariant } from './ready-means-survives.js';
 import type { VoterHistory } from './voter-history.js';
 
 export interface InvariantOptions {
@@ -122,6 +123,7 @@ function simulatorOnlyInvariants(
     new NoFalseBlameInvariant(facts, lab),
     ...(facts.cluster.packages.length === 0 ? [new FaultLocatedInvariant(facts, lab)] : []),
     new LossyLinkLeftInvariant(facts, lab),
+    new ReadyMeansSurvivesInvariant(facts, lab),
     new PlannedMoveInvariant(facts),
     new ConnectionOwnerInvariant(facts, lab),
     new LosslessMoveInvariant(facts, lab),

@@ -2,12 +2,13 @@
  * Raises an alarm if this node can no longer reach other subnets. That is the case if a default route has disappeared
  * from all NICs, or if the gateways of all remaining ones are ping targets that answer no NIC. The cause may be
  * intentional or beyond repair from here, but remote clients are cut off either way. A route that is already missing
- * when the daemon starts is assumed to be intentional, and a package's route leaves with its package.
+ * when the daemon starts is assumed to be intentional (but see `earlier-routes.ts`), and a package's route leaves with its package.
  */
 import { type Ms, type NicObservation, type Route, PACKAGE_ROUTE_PROTOCOL } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { targetsOnBridgedNet } from '../poller/bridged.js';
 import { findMissingRoutes } from './client-routes.js';
+import { expectEarlierRoutes, MAIN_TABLE, routeKey, storeDefaultRoutes } from './earlier-routes.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { isTargetAnswering } from '../targets/contact.js';
 import type { HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
@@ -17,7 +18,6 @@ import type { HealthContext, HealthContextWithoutActions, HealthState } from '..
  * restored.
  */
 const ALARM_AFTER_MS: Ms = 5000;
-const MAIN_TABLE = 254;
 const UNICAST = 1;
 
 interface DefaultRoute {
@@ -28,9 +28,6 @@ interface DefaultRoute {
   gateway: string | undefined;
   isOfPackage: boolean;
 }
-
-/** Each combination of an address family and a routing table has its own default routes. */
-const routeKey = (family: 4 | 6, table: number): string => `${family} ${table}`;
 
 export const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
   routes.filter(isDefault).map(({ family, table, gateway, nextHops, protocol }) => {
@@ -60,7 +57,9 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
     const { family, table } = found[key]![0]!;
     state.waysOut[key] ??= { family, table, via: [], since: null, isOfPackage: true };
   }
+  expectEarlierRoutes(context);
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
+  storeDefaultRoutes(context);
   const missing = findMissingRoutes(
     context,
     (family) =>

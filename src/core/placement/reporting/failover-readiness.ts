@@ -5,13 +5,14 @@
  */
 import type { Package } from '../../../config/cluster.js';
 import type { Reason } from '../../reporting/reason.js';
-import { findBlocker, type Placements } from '../candidates/eligibility.js';
+import { findBlocker, type PlacementContext, type Placements } from '../candidates/eligibility.js';
 import { progressivelyRelaxedSnapshots } from '../candidates/choice.js';
 import { whyMoveLimitForbidsFailover } from '../policies/damping.js';
 import * as group from '../candidates/group.js';
 import { inPriorityOrder } from '../candidates/priorities.js';
 import { findFailedTest } from '../candidates/readiness-tests.js';
 import type { ClusterSnapshot } from '../state.js';
+import { isRoomScarce, rehearseNodeLosses } from './failover-rehearsal.js';
 
 export interface FailoverReadiness {
   ok: boolean;
@@ -20,6 +21,14 @@ export interface FailoverReadiness {
    * The list is empty if a healthy node would take it.
    */
   blockers: Reason[];
+}
+
+interface NodeLoss {
+  node: string;
+  /** The placements without the dead node. A package that finds a node is added. */
+  left: Placements;
+  /** The outcome of the loss, if the packages compete for room. */
+  rehearsed: ClusterSnapshot | undefined;
 }
 
 /**
@@ -42,12 +51,13 @@ export function predictFailoverReadiness(
     if (beside) beside.push(pkg);
     else byNode.set(node, [pkg]);
   }
+  const rehearse = isRoomScarce(snapshot) ? rehearseNodeLosses(snapshot) : undefined;
   for (const [node, packages] of byNode) {
-    const left: Placements = { ...placements };
-    for (const { name } of packages) delete left[name];
+    const loss: NodeLoss = { node, left: { ...placements }, rehearsed: rehearse?.(node) };
+    for (const { name } of packages) delete loss.left[name];
     const isLast = isIndispensable(node);
     for (const pkg of packages) {
-      const readiness = predictForPackage(snapshot, left, found, pkg, node, needsOperator(pkg.name, node));
+      const readiness = predictForPackage(snapshot, loss, found, pkg, needsOperator(pkg.name, node));
       if (readiness === null) continue;
       const majority: Reason[] = isLast ? [{ code: 'needed-for-quorum', node }] : [];
       found[pkg.name] = { ok: readiness.ok && !isLast, blockers: [...readiness.blockers, ...majority] };
@@ -56,19 +66,16 @@ export function predictFailoverReadiness(
   return found;
 }
 
-/**
- * Predicts the failover of one package, or returns null if the configuration provides for none. `left` holds the
- * placements without the dead node, and a package that finds a node is added to it.
- */
+/** Predicts the failover of one package, or returns null if the configuration provides for none. */
 function predictForPackage(
   snapshot: ClusterSnapshot,
-  left: Placements,
+  loss: NodeLoss,
   found: Record<string, FailoverReadiness>,
   pkg: Package,
-  from: string,
   needsOperator: boolean,
 ): FailoverReadiness | null {
   const { name, dependsOn, enabled, failover } = pkg;
+  const { node: from, left } = loss;
   const { orders } = snapshot.document;
   const others = inPriorityOrder(snapshot, pkg, pkg.nodes).filter((node) => node !== from);
   if (others.length === 0 || !enabled || failover === 'never') return null;
@@ -82,36 +89,70 @@ function predictForPackage(
       ? null
       : { ok: false, blockers: [{ code: 'dependency-not-ready', package: stuck }] };
   const allowed = others.filter((node) => dependsOn.every((other) => left[other]!.node === node));
-  // A package with dependents prefers a node on which its whole group can run.
-  const isOfGroup = group.dependencyGroup(snapshot.packages, pkg).length > 1;
-  const bestIn = (view: ClusterSnapshot): string | undefined => {
-    const suits = (node: string): boolean =>
-      findBlocker({ snapshot: view, orders, placements: left, candidate: pkg }, node, { byOperator: isByHand }) ===
-      null;
-    const suitsAll = (node: string): boolean =>
-      group.whyGroupCannotRunOnNode({ snapshot: view, orders, placements: left, candidate: pkg }, node) === null;
-    return (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
+  // The rehearsal has no operator, so it does not start a package with `failover: manual`, nor one that depends on it.
+  const rehearsed = isByHand || !dependsOn.every((it) => runsElsewhere(loss, it)) ? undefined : loss.rehearsed;
+  const context = {
+    snapshot: rehearsed ?? snapshot,
+    orders,
+    placements: rehearsed?.document.placements ?? left,
+    candidate: pkg,
   };
-  const whyNot = (node: string): Reason | null =>
-    findBlocker({ snapshot, orders, placements: left, candidate: pkg }, node, { byOperator: isByHand });
-  for (const view of isByHand ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
-    const to = bestIn(view);
-    if (to === undefined) continue;
-    // With `failover: manual`, the package is meant to wait for an operator.
-    if (needsOperator && isByHand) return null;
-    const drawback = whyNot(to) ?? findFailedTest(snapshot, pkg, to);
-    const drawbacks = drawback === null ? [] : [drawback];
-    if (needsOperator) return { ok: false, blockers: [{ code: 'no-fencing', node: from }, ...drawbacks] };
-    left[name] = { node: to, state: 'run' };
-    // A node starts a package only after it has stored the placement.
-    const ok = !snapshot.nodes[to]?.failedTests?.includes('disk');
-    return { ok, blockers: drawbacks };
+  const whyNot = (node: string): Reason | null => findBlocker(context, node, { byOperator: isByHand });
+  const to = rehearsed ? runsElsewhere(loss, name) : chooseStandby(context, allowed, isByHand);
+  if (to === null)
+    return explainLackOfStandby(
+      pkg,
+      allowed.flatMap((node) => whyNot(node) ?? []),
+      left,
+    );
+  // With `failover: manual`, the package is meant to wait for an operator.
+  if (needsOperator && isByHand) return null;
+  // The rehearsal has made room, so only the node's own state can be a drawback.
+  const drawback =
+    findBlocker({ snapshot: { ...snapshot, capacities: {} }, orders, placements: {}, candidate: pkg }, to, {
+      byOperator: isByHand,
+    }) ?? findFailedTest(snapshot, pkg, to);
+  const drawbacks = drawback === null ? [] : [drawback];
+  if (needsOperator) return { ok: false, blockers: [{ code: 'no-fencing', node: from }, ...drawbacks] };
+  left[name] = { node: to, state: 'run' };
+  // A node starts a package only after it has stored the placement.
+  return { ok: !snapshot.nodes[to]?.failedTests?.includes('disk'), blockers: drawbacks };
+}
+
+/** Returns the node on which the package runs at the end of the rehearsal, or null. */
+function runsElsewhere({ node: lost, rehearsed }: NodeLoss, name: string): string | null {
+  const { node = null, state } = rehearsed?.document.placements[name] ?? {};
+  return state === 'run' && node !== lost ? node : null;
+}
+
+/** Returns the first node that is eligible, with the requirements relaxed as they are in a failover. */
+function chooseStandby(context: PlacementContext, allowed: readonly string[], byOperator: boolean): string | null {
+  const { snapshot, candidate } = context;
+  // A package with dependents prefers a node on which its whole group can run.
+  const isOfGroup = group.dependencyGroup(snapshot.packages, candidate).length > 1;
+  for (const view of byOperator ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
+    const relaxed = { ...context, snapshot: view };
+    const suits = (node: string): boolean => findBlocker(relaxed, node, { byOperator }) === null;
+    const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(relaxed, node) === null;
+    const to = (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
+    if (to !== undefined) return to;
   }
-  const reasons = allowed.map((node) => whyNot(node)!);
+  return null;
+}
+
+function explainLackOfStandby(pkg: Package, reasons: Reason[], left: Placements): FailoverReadiness | null {
   // Make no prediction if a standby fails only the check for being the service's leader, because other software decides
   // whether that replica is promoted.
   if (reasons.some(({ code }) => code === 'not-leader')) return null;
-  // Do not report a healthy node that is full or runs an excluded package, because that is how it was configured.
-  const blockers = reasons.filter(({ code }) => code !== 'excluded' && code !== 'no-capacity');
-  return blockers.length === 0 ? null : { ok: false, blockers };
+  // A package that gives way is meant to do without room, and an operator can make room for one that is moved by hand.
+  const mayLackRoom = pkg.givesWay || pkg.failover === 'manual';
+  const blockers = reasons.filter(({ code }) => !mayLackRoom || (code !== 'excluded' && code !== 'no-capacity'));
+  if (blockers.length > 0) return { ok: false, blockers };
+  const [dependency] = pkg.dependsOn;
+  if (mayLackRoom || dependency === undefined) return null;
+  const on = left[dependency]?.node ?? null;
+  return {
+    ok: false,
+    blockers: [{ code: 'bound-to-dependency', packages: pkg.dependsOn, on, forbiddenFor: pkg.name }],
+  };
 }

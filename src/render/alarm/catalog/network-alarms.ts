@@ -171,7 +171,7 @@ export const NETWORK_ALARMS = {
     title: 'Default route lost',
     news: ['{node} has lost a default route', 'The default route of {node} works again'],
     meaning:
-      'A default route that this node had has disappeared, or its router does not answer. A missing route causes a failover only on a routed network, and a silent router never does by itself.',
+      'A default route that this node had has disappeared, or did not return after a boot without the primary interface, or its router does not answer. A missing route causes a failover only on a routed network, and a silent router never does by itself.',
     effect:
       'Clients in other subnets cannot reach this node or its packages. Clients in the same subnet are not affected.',
     action:

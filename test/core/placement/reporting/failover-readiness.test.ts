@@ -91,7 +91,7 @@ describe('standby readiness', () => {
     ).toBe('-');
   });
 
-  it('all packages of a node must fit on the standby nodes together, and no warning is given if the configuration never had room', () => {
+  it('all packages of a node must fit on the standby nodes together', () => {
     const packages = [makePackage('web', { weight: 6 }), makePackage('mail', { weight: 6 })];
     const setup: SnapshotSetup = {
       packages,
@@ -100,9 +100,37 @@ describe('standby readiness', () => {
     };
     expect([placeOf(setup), placeOf(setup, 'mail')]).toEqual(['ok', 'ok']);
     const halted: SnapshotSetup = { ...setup, orders: { haltedNodes: ['gamma'] } };
-    expect([placeOf(halted), placeOf(halted, 'mail')]).toEqual(['ok', 'an operator took gamma out of service']);
+    expect([placeOf(halted), placeOf(halted, 'mail')]).toEqual([
+      'ok',
+      expect.stringMatching(/^beta has a capacity.*; an operator took gamma out/),
+    ]);
     const small: SnapshotSetup = { ...setup, capacities: { alpha: 20, beta: 10, gamma: 5 } };
-    expect([placeOf(small), placeOf(small, 'mail')]).toEqual(['ok', '-']);
+    expect([placeOf(small), placeOf(small, 'mail')]).toEqual([
+      'ok',
+      expect.stringMatching(/^beta has a capacity.*; gamma has/),
+    ]);
+  });
+
+  describe.each([
+    { lack: 'capacity', keys: { weight: 6 }, code: 'no-capacity' },
+    { lack: 'an exclusion', keys: { excludes: ['web'] }, code: 'excluded' },
+  ])('if the only standby refuses a package because of $lack', ({ keys, code }) => {
+    const predict = (batch: object, web: object = {}) => {
+      const packages = [
+        makePackage('web', { nodes: ['alpha', 'beta'], weight: 6, priority: 1, ...web }),
+        makePackage('batch', { nodes: ['beta', 'alpha'], ...keys, ...batch }),
+      ];
+      const setup = { packages, placements: ['web@alpha', 'batch@beta'], capacities: { alpha: 10, beta: 10 } };
+      return predictFailoverReadiness(makeSnapshot(setup), () => false);
+    };
+
+    it('the package is not ready', () => expect(predict({})['web']).toMatchObject({ ok: false, blockers: [{ code }] }));
+
+    it('it is ready if the other package can move on', () =>
+      expect(predict({ nodes: ['beta', 'gamma'] })['web']).toEqual({ ok: true, blockers: [] }));
+
+    it('it is ready if the other package gives way, about which nothing is said', () =>
+      expect(predict({ givesWay: true })).toEqual({ web: { ok: true, blockers: [] } }));
   });
 
   it('a dependent package is predicted to fail over with its dependency, or to stay down with it', () => {
