@@ -29,6 +29,14 @@ export type PlacementVerdict = {
   | { to: 'as-is' }
 );
 
+/** An optional move that a policy asks for. `optional-moves.ts` decides whether it happens. */
+export interface Proposal {
+  cause: PlacementCause;
+  /** The nodes that have shown that they do not have the fault. */
+  better: readonly string[];
+  why: (to: string) => Reason;
+}
+
 /** A failback to a preferred node that is fit. It is due once the timed `condition` has lasted for `delayMs`. */
 export interface PendingFailback {
   node: string;

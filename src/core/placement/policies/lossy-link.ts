@@ -2,7 +2,7 @@
 import type { Package } from '../../../config/cluster.js';
 import { lossyNetsOf } from '../candidates/eligibility.js';
 import type { ClusterSnapshot } from '../state.js';
-import type { Proposal } from './optional-moves.js';
+import type { Proposal } from '../verdict.js';
 import { mayMoveOnSuspicion } from './unreachable.js';
 
 export function proposeLeavingLossyLink(

@@ -20,18 +20,12 @@ import {
   isPackageEnabled,
   type PackagePlacementInputs,
   type PlacementVerdict,
+  type Proposal,
 } from '../verdict.js';
 import { optionalMoveWait, whyMoveLimitForbidsFailover } from './damping.js';
 import { proposeLeavingLossyLink } from './lossy-link.js';
 import { proposeLeavingWithoutIpv6 } from './refused-address.js';
 import { proposeLeavingFailedPort } from './unreachable.js';
-
-export interface Proposal {
-  cause: PlacementCause;
-  /** The nodes that have shown that they do not have the fault. */
-  better: readonly string[];
-  why: (to: string) => Reason;
-}
 
 /** Returns null unless `member` has the fault on `node`, and may move for it together with its `group`. */
 type Proposer = (

@@ -2,7 +2,7 @@
 import type { Package } from '../../../config/cluster.js';
 import { lacksIpv6Address } from '../candidates/readiness-tests.js';
 import type { ClusterSnapshot, NodeSnapshot } from '../state.js';
-import type { Proposal } from './optional-moves.js';
+import type { Proposal } from '../verdict.js';
 import { mayMoveOnSuspicion } from './unreachable.js';
 
 /** An older daemon reports nothing about IPv6, so it has not shown that it is better. */

@@ -8,9 +8,8 @@ import { findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
 import { lacksIpv6Address } from '../candidates/readiness-tests.js';
 import { decidePackageMoveOffNode } from './leaving.js';
-import type { Proposal } from './optional-moves.js';
 import type { ClusterSnapshot } from '../state.js';
-import type { PackagePlacementInputs, PlacementVerdict } from '../verdict.js';
+import type { PackagePlacementInputs, PlacementVerdict, Proposal } from '../verdict.js';
 
 /** The time that the repeated announcements get to end a failure. */
 const ANNOUNCEMENT_WAIT_MS: Ms = 2000;

@@ -68,9 +68,9 @@ function rehearse(snapshot: ClusterSnapshot, lost: string): ClusterSnapshot {
 }
 
 /** The rehearsals are costly in a large cluster, and the status is read every second. */
-const rehearsals = memoizeByObject((_: ClusterState): { inputs: string; byNode: Map<string, ClusterSnapshot> } => ({
+const rehearsals = memoizeByObject((_: ClusterState): { inputs: string; byNode: Record<string, ClusterSnapshot> } => ({
   inputs: '',
-  byNode: new Map(),
+  byNode: {},
 }));
 
 /** Returns a function that gives the state at which the cluster would arrive after the loss of a node. */
@@ -78,10 +78,7 @@ export function rehearseNodeLosses(snapshot: ClusterSnapshot): (lost: string) =>
   const { nodes, memory, packages, capacities, document } = snapshot;
   const known = rehearsals(document);
   const inputs = JSON.stringify([nodes, memory.failed, memory.prerequisites?.of, packages.length, capacities]);
-  if (inputs !== known.inputs) Object.assign(known, { inputs, byNode: new Map() });
+  if (inputs !== known.inputs) Object.assign(known, { inputs, byNode: {} });
   const { byNode } = known;
-  return (lost) => {
-    if (!byNode.has(lost)) byNode.set(lost, rehearse(snapshot, lost));
-    return byNode.get(lost)!;
-  };
+  return (lost) => (byNode[lost] ??= rehearse(snapshot, lost));
 }
