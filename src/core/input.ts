@@ -169,6 +169,12 @@ export interface NicObservation {
   children: string[];
 }
 
+/** An address of a monitored NIC that is also on `nic`, which the configuration does not list. */
+export interface UnlistedAddress {
+  nic: string;
+  address: string;
+}
+
 /** The counters of one NIC that can be read without taking a kernel lock (sysfs `statistics/*`, `carrier_changes`). */
 export interface NicCounters {
   nic: string;
@@ -358,7 +364,8 @@ export type Input =
    * Reports the current kernel state of the listed NICs, including the macvlans of virtual IPs. Configured NICs
    * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
    * `otherMacs` lists the MAC addresses of the host's other interfaces, and `otherDefaultRoutes` the address families
-   * that have a default route only through those. Each is absent while it is unchanged.
+   * that have a default route only through those. `unlistedAddresses` is empty unless a NIC is missing. Each is absent
+   * while it is unchanged.
    */
   | {
       kind: 'host-observed';
@@ -366,6 +373,7 @@ export type Input =
       missing: string[];
       otherMacs?: string[];
       otherDefaultRoutes?: (4 | 6)[];
+      unlistedAddresses?: UnlistedAddress[];
     }
   /**
    * Reports a carrier change found by the lock-free poll, which runs every `carrierPoll`. It is sent only if the state

@@ -38,7 +38,7 @@ import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import { isNetStranded } from './membership/peers/stranded-nets.js';
 import { packageChecksStatus } from './placement/candidates/check-results.js';
-import { clientNetsByPackage } from './configured/client-nets.js';
+import { addressesOnOtherNets, clientNetsByPackage } from './configured/client-nets.js';
 import { packagePrioritiesStatus } from './placement/candidates/priorities.js';
 import * as placement from './placement/packages.js';
 import * as reachability from './reachability/reachability.js';
@@ -191,12 +191,14 @@ export class Node {
     const lacksDefaultRoute = pkg.resources.some(
       (it) => it.kind === 'address' && hasLostDefaultRoute(state.health, it.address.family),
     );
+    const netsDown = (clientNetsByPackage(env.cluster)[pkg.name] ?? []).filter(
+      (net) =>
+        health.isNetUp(env, state.health, node, net) === false || isNetStranded(env, state.membership, node, net),
+    );
     return {
       node,
-      netsDown: (clientNetsByPackage(env.cluster)[pkg.name] ?? []).filter(
-        (net) =>
-          health.isNetUp(env, state.health, node, net) === false || isNetStranded(env, state.membership, node, net),
-      ),
+      netsDown,
+      addressesUp: addressesOnOtherNets(pkg, netsDown),
       addressesRefused: membership.refusedAddressesOfPackage(env, state.membership, node, pkg.name),
       checks: failures && packageChecksStatus(failures, pkg),
       priorities: failures && packagePrioritiesStatus(failures, pkg),

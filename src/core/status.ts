@@ -8,7 +8,7 @@ import type { HealthReason, NicHealth } from './reporting/nic-health.js';
 import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
-import type { Ms, ProgramRun } from './input.js';
+import type { Ms, ProgramRun, UnlistedAddress } from './input.js';
 import type { Reason } from './reporting/reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
@@ -91,6 +91,8 @@ export interface NicStatus {
   health: NicHealth;
   reason?: HealthReason;
   since: Ms;
+  /** If the NIC is missing, the unlisted NIC that has the node's address, and is probably the same card. */
+  renamedTo?: UnlistedAddress;
   /** The network's addresses that are currently on this NIC, such as `10.77.0.1/24`. */
   carrying: string[];
   /** Whether this is the NIC that sends this node's poll frames (periodic link test frames) on its network. */
@@ -298,7 +300,7 @@ export interface PackageStatus {
   mayBeServedAlone?: true;
   /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
   netsDown?: string[];
-  /** If the package runs without those networks because no node has them, its virtual IPs on the other networks. */
+  /** The package's virtual IPs on its other networks. Absent if there are none, or if no network is down. */
   addressesUp?: string[];
   /** The virtual IPs, up to four, that the kernel of its node refuses to add. Absent if there are none. */
   addressesRefused?: string[];

@@ -47,6 +47,7 @@ export class ClientWatcher {
   #request: WatchAction | null = null;
   #addresses: ReadonlySet<string> = new Set();
   #ignored: readonly string[] = [];
+  #unlistedNics: readonly string[] = [];
   #ports = new Map<PortKey, WatchedPort>();
   #listeners: Listeners = {};
   #listenersAt: Ms = -Infinity;
@@ -115,10 +116,11 @@ export class ClientWatcher {
     return keys.map(decodePortKey);
   }
 
-  #adopt({ addresses, ports, ignored }: WatchAction): void {
+  #adopt({ addresses, ports, ignored, unlistedNics = [] }: WatchAction): void {
     const before = this.#ports;
     this.#addresses = new Set(addresses);
     this.#ignored = ignored;
+    this.#unlistedNics = unlistedNics;
     this.#ports = new Map();
     for (const { address, protocol, port: number } of ports.slice(0, REQUESTED_MAX)) {
       const port = { address, protocol, port: number };
@@ -156,7 +158,7 @@ export class ClientWatcher {
     this.#isModuleLoaded = true;
     if (!rules.isInstalled()) reader.reset();
     const keys = [...this.#ports.keys()];
-    await rules.write({ watched: keys, ignored: this.#ignored });
+    await rules.write({ watched: keys, ignored: this.#ignored, unlistedNics: this.#unlistedNics });
     reader.follow(rules.families(), keys);
     this.#isWritten = true;
     const now = monotonicMs();

@@ -6,7 +6,7 @@ import { isDeepEqual } from '../../../src/core/base/equality.js';
 import { familiesOf, type GateConfigLists } from '../gate/hook-rules.js';
 import { dumpChains, dumpSets } from '../gate/inspection.js';
 import { addressKeys } from '../gate/relay-rules.js';
-import type { IpFamily } from '../gate/rule-parts.js';
+import { nicKey, type IpFamily } from '../gate/rule-parts.js';
 import { INET_GATE_TABLE as TABLE, rewriteHookRules } from '../gate/rules.js';
 import {
   addElements,
@@ -27,6 +27,8 @@ import { belongsToClientRules, clientRules, clientsName, DATAGRAM_COUNTERS, type
 export interface ClientLists {
   watched: readonly PortKey[];
   ignored: readonly string[];
+  /** The interfaces that carry clients although the gate does not list them. */
+  unlistedNics?: readonly string[];
 }
 
 /** The gate's service to `ClientWatcher`. */
@@ -54,6 +56,7 @@ export class ClientRuleWriter {
   readonly #gate: GateAccess;
   #written: Elements | null = null;
   #layout: ClientRuleLayout = { families: [], onlyNic: undefined };
+  #unlistedNics: readonly string[] = [];
   #isEnded = false;
 
   constructor(gate: GateAccess) {
@@ -75,18 +78,21 @@ export class ClientRuleWriter {
 
   /** Makes the next write replace the rules, if they do not suit these lists of the gate. */
   forgetIfOutdated(lists: GateConfigLists): void {
-    if (!isDeepEqual(layoutFor(lists), this.#layout)) this.forget();
+    if (!isDeepEqual(layoutFor(lists, this.#unlistedNics), this.#layout)) this.forget();
   }
 
   async write(lists: ClientLists): Promise<void> {
     if (this.#isEnded) return;
+    const { unlistedNics = [] } = lists;
+    if (!isDeepEqual(unlistedNics, this.#unlistedNics)) this.forget();
+    this.#unlistedNics = unlistedNics;
     const before = this.#written;
     const messages: NftMessage[] = [];
     if (before === null) {
-      this.#layout = layoutFor(this.#gate.lists());
+      this.#layout = layoutFor(this.#gate.lists(), unlistedNics);
       messages.push(...(await this.#removal()), ...this.#installation());
     }
-    const wanted = elementsOf(lists, this.#layout.families);
+    const wanted = elementsOf(lists, this.#layout);
     for (const [set, keys] of wanted) messages.push(...changesOf(set, before?.get(set), keys));
     if (messages.length === 0) return;
     this.#written = null;
@@ -126,12 +132,15 @@ export class ClientRuleWriter {
   }
 }
 
-function layoutFor(lists: GateConfigLists): ClientRuleLayout {
+function layoutFor(lists: GateConfigLists, unlistedNics: readonly string[]): ClientRuleLayout {
+  if (unlistedNics.length > 0)
+    return { families: familiesOf(lists), onlyNic: undefined, nics: [...lists.nic, ...unlistedNics] };
   return { families: familiesOf(lists), onlyNic: lists.nic.length === 1 ? lists.nic[0] : undefined };
 }
 
-function elementsOf({ watched, ignored }: ClientLists, families: readonly IpFamily[]): Elements {
+function elementsOf({ watched, ignored }: ClientLists, { families, nics }: ClientRuleLayout): Elements {
   const elements: Elements = new Map();
+  if (nics) elements.set(clientsName('nics'), new Set(nics.map((nic) => nicKey(nic).toString('hex'))));
   for (const ip of families) {
     const ports = watched.filter((key) => isOfFamily(key, ip));
     const nodes = addressKeys(ignored, ip).map((key) => key.toString('hex'));

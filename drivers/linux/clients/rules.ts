@@ -5,6 +5,7 @@
  * They drop nothing. The names of their sets and chains begin with `clients_`.
  *
  *   watched, ignored          the ports to count and the cluster's own addresses, which batond writes
+ *   nics                      the network's interfaces, if the gate's list lacks one because it was renamed
  *   received, sent            the watched UDP ports, which batond writes too. A lookup counts the datagram on its own
  *                             processor, so a busy port writes to no shared memory.
  *   attempts, replies         a counter for each watched TCP port: SYN and SYN-ACK segments
@@ -33,6 +34,7 @@ import {
   payload,
   plain,
   setOfAddresses,
+  setOfNics,
   TYPE,
   typeOfKey,
   type IpFamily,
@@ -134,9 +136,11 @@ export interface ClientRuleLayout {
   families: readonly IpFamily[];
   /** The interface of the virtual IPs if there is only one, because a comparison costs less than a lookup. */
   onlyNic: string | undefined;
+  /** All interfaces of the virtual IPs, if they are more than the gate lists. */
+  nics?: readonly string[];
 }
 
-function chainsOfFamily(ip: IpFamily, onlyNic: string | undefined): NftChain[] {
+function chainsOfFamily(ip: IpFamily, { onlyNic, nics }: ClientRuleLayout): NftChain[] {
   const nameOf = (set: string): string => clientsName(set, ip);
   const lookUp = (set: string, { load, from }: Key, not: boolean): Rule => [
     ...load,
@@ -151,7 +155,8 @@ function chainsOfFamily(ip: IpFamily, onlyNic: string | undefined): NftChain[] {
   const goTo = (chain: string): Rule => [{ do: 'goto', chain: nameOf(chain) }];
   const ofTcp: Rule = [ip.protocol, equal(PROTOCOL.tcp)];
   const ofUdp: Rule = [ip.protocol, equal(PROTOCOL.udp)];
-  const isNetworkNic = onlyNic === undefined ? isIn('nic') : equal(nicKey(onlyNic).toString('hex'));
+  const isNetworkNic =
+    onlyNic === undefined ? isIn(nics ? clientsName('nics') : 'nic') : equal(nicKey(onlyNic).toString('hex'));
   const fromNetwork: Rule = [meta(NFT_META_KEY.inNic), isNetworkNic];
   const fromNode: Rule = [ip.source, isIn(nameOf('ignored')), ...fromNetwork];
   const fromClient: Rule = [...fromNetwork, ip.source, isNotIn(nameOf('ignored'))];
@@ -256,11 +261,12 @@ function setsOfFamily(ip: IpFamily): NftSet[] {
   ];
 }
 
-export function clientRules({ families, onlyNic }: ClientRuleLayout): { sets: NftSet[]; chains: NftChain[] } {
+export function clientRules(layout: ClientRuleLayout): { sets: NftSet[]; chains: NftChain[] } {
+  const { families, nics } = layout;
   const recent = dynamic(plain(clientsName('recent'), TYPE.family, 1), ELEMENTS_MAX);
   return {
-    sets: [recent, ...families.flatMap(setsOfFamily)],
-    chains: families.flatMap((ip) => chainsOfFamily(ip, onlyNic)),
+    sets: [recent, ...(nics ? [setOfNics(clientsName('nics'))] : []), ...families.flatMap(setsOfFamily)],
+    chains: families.flatMap((ip) => chainsOfFamily(ip, layout)),
   };
 }
 

@@ -1,6 +1,7 @@
 /** The header fields, matches and set types from which the gate's nftables rules are built. */
 import { NFT_SET_EVAL, NFT_SET_TIMEOUT, type NftSet } from '../netlink/nftables.js';
 import {
+  nftUserDataForIfnameSet,
   NFT_META_KEY,
   NFT_PAYLOAD_BASE,
   type NftExpression,
@@ -236,3 +237,7 @@ function lookUpLease(key: Buffer, not: boolean): Rule {
 export const hasLease = lookUpLease(LEASE_ETHERTYPES.ip, false);
 export const lacksLease = lookUpLease(LEASE_ETHERTYPES.ip, true);
 export const lacksArpLease = lookUpLease(LEASE_ETHERTYPES.arp, true);
+
+export function setOfNics(name: string): NftSet {
+  return { ...plain(name, TYPE.nicName, NIC_NAME_BYTES), userData: nftUserDataForIfnameSet() };
+}

@@ -56,7 +56,7 @@ import {
   type NftSet,
   type NftTable,
 } from '../netlink/nftables.js';
-import { NFT_META_KEY, NFT_PAYLOAD_BASE, nftUserDataForIfnameSet } from '../netlink/nftables-expression.js';
+import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
 import { hookChains, type GateConfigLists } from './hook-rules.js';
 import { EXEMPTION_CHAINS, EXEMPTION_SETS, jumpToExemptions } from './relay-exemptions.js';
 import {
@@ -74,6 +74,7 @@ import {
   LEASE_SET,
   meta,
   NIC_NAME_BYTES,
+  setOfNics,
   nicKey,
   ofIp6,
   plain,
@@ -183,7 +184,6 @@ const setsOfReal = [plain('real4', TYPE.ipv4, 4), plain('real6', TYPE.ipv6, 16)]
 const setsOfPassing = [setOfFlows('passing4', IPV4), setOfFlows('passing6', IPV6)].map((set) =>
   dynamic(set, PASSING_MAX),
 );
-const setOfNics: NftSet = { ...plain('nic', TYPE.nicName, NIC_NAME_BYTES), userData: nftUserDataForIfnameSet() };
 
 export const ARP_GATE_TABLE: GateTable = {
   family: 'arp',
@@ -210,7 +210,7 @@ export const INET_GATE_TABLE: GateTable = {
     ...setsOfReal,
     ...setsOfPassing,
     ...EXEMPTION_SETS,
-    setOfNics,
+    setOfNics('nic'),
     plain('probe', TYPE.port, 2),
     plain('served', TYPE.port, 2),
     timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),

@@ -6,8 +6,10 @@
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
 import { isDeepEqual } from '../../../src/core/base/equality.js';
-import type { Address, NicObservation, Route } from '../../../src/core/input.js';
+import type { Address, NicObservation, Route, UnlistedAddress } from '../../../src/core/input.js';
 import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
+import { isLinkLocal } from '../../../src/core/wire/ip.js';
+import { isMacvlanName } from '../../../src/core/wire/macvlan.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import { bridgeMessageIfindex, dumpBridgeVlans, type BridgeVlanRange } from '../netlink/bridge-vlans.js';
 import { readU32 } from '../netlink/host-order.js';
@@ -79,6 +81,7 @@ export interface NicChanges {
   missing: string[];
   otherMacs?: string[];
   otherDefaultRoutes?: (4 | 6)[];
+  unlistedAddresses?: UnlistedAddress[];
 }
 
 export class KernelStateCache {
@@ -107,6 +110,8 @@ export class KernelStateCache {
   /** Whether `invalidatePolledState` was called since they were last listed. */
   #wasPolled = false;
   #otherDefaultRoutes: (4 | 6)[] = [];
+  #unlistedAddresses: UnlistedAddress[] = [];
+  #areUnlistedAddressesStale = false;
 
   constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
     this.#session = session;
@@ -166,7 +171,7 @@ export class KernelStateCache {
    * multicast groups.
    */
   invalidatePolledState(nics: readonly string[], groups: boolean): void {
-    this.#wasPolled = this.#areLacpLinksStale = true;
+    this.#wasPolled = this.#areLacpLinksStale = this.#areUnlistedAddressesStale = true;
     const tables: Table[] = groups ? ['settings', 'groups'] : ['settings'];
     for (const nic of nics) this.#mark(this.#monitored.get(nic), ...tables);
   }
@@ -366,12 +371,35 @@ export class KernelStateCache {
     this.#refreshNeighbours(present);
     this.#refreshFiles(present);
     const otherDefaultRoutes = this.#findOtherDefaultRoutes(present);
+    const unlistedAddresses = this.#findUnlistedAddresses(present);
     this.#touched = false;
     this.#hasLostCarrier = false;
-    const changes = this.#collectChanges(new Set(again));
+    let changes = this.#collectChanges(new Set(again));
+    if (!isDeepEqual(unlistedAddresses, this.#unlistedAddresses))
+      changes = { nics: [], missing: [], ...changes, unlistedAddresses };
+    this.#unlistedAddresses = unlistedAddresses;
     if (otherDefaultRoutes.join() === this.#otherDefaultRoutes.join()) return changes;
     this.#otherDefaultRoutes = otherDefaultRoutes;
     return { nics: [], missing: [], ...changes, otherDefaultRoutes };
+  }
+
+  /** While a NIC is missing, returns the addresses of monitored NICs that are also on other NICs. */
+  #findUnlistedAddresses(present: MonitoredNic[]): UnlistedAddress[] {
+    if ([...this.#monitored.values()].every(({ nic, ifindex }) => ifindex !== undefined || isMacvlanName(nic))) {
+      this.#areUnlistedAddressesStale = false;
+      return [];
+    }
+    // An interface failover must not wait for this dump, so it is made only in the scan of a poll.
+    if (!this.#areUnlistedAddressesStale) return this.#unlistedAddresses;
+    const listed = new Set(present.flatMap((it) => [...it.addresses4, ...it.addresses6]).map(({ local }) => local));
+    const dumps = ([4, 6] as const).map((family) => dumpAddresses(this.#session, family, 0));
+    this.#areUnlistedAddressesStale = false;
+    return [...this.links.all()]
+      .filter(({ name, admin, silent }) => admin && !silent && !this.isMonitored(name))
+      .flatMap(({ name, ifindex }) =>
+        dumps.flatMap((of) => of(ifindex)).map(({ local }) => ({ nic: name, address: local })),
+      )
+      .filter(({ address }) => listed.has(address) && !isLinkLocal(address));
   }
 
   /** Returns the address families whose default route uses no monitored NIC. */

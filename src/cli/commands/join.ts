@@ -4,7 +4,13 @@ import { parseCluster } from '../../config/parse.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { ownAddresses } from '../../config/draft.js';
-import { addNodeToConfig, addNodeToPackages, replaceNodeNics, type ConfigDraft } from '../setup/draft.js';
+import {
+  addNodeToConfig,
+  addNodeToPackages,
+  notesOnNewPriorities,
+  replaceNodeNics,
+  type ConfigDraft,
+} from '../setup/draft.js';
 import { isCreatedByInit } from '../setup/init-draft.js';
 import { localNodeOf, type LocalNode } from '../setup/local-daemon.js';
 import { chooseNetworks } from '../setup/network-choice.js';
@@ -121,6 +127,7 @@ export default class Join extends GenerateConfigCommand {
     // The timing is the same on all nodes, and only a file from "baton init" leaves its choice to baton.
     const pauseCause = isNew && isCreatedByInit(text) ? findPauseCause() : null;
     if (added.length > 0) draft.text = addNodeToPackages(draft.text, added, flags.node, pauseCause);
+    draft.notes.push(...notesOnNewPriorities(added, flags.node));
     if (isNew && cluster.packages.length > added.length)
       draft.notes.push(`to let a package run on ${flags.node}, add ${flags.node} to the package's nodes list`);
     this.assertValid(draft);

@@ -239,9 +239,33 @@ export function addNodeToPackages(
   pauseCause: PauseCause | null,
 ): string {
   const file = new ConfigEditor(text);
-  for (const { name, nodes } of packages) file.append(['packages', name, 'nodes'], nodes, node);
+  for (const pkg of packages) {
+    file.append(['packages', pkg.name, 'nodes'], pkg.nodes, node);
+    if (pkg.nodePriorities === undefined) continue;
+    const path = ['packages', pkg.name, 'nodePriorities'];
+    // The mapping may be written elsewhere, under an anchor.
+    if (!file.hasMapping(path)) {
+      const present = Object.entries(pkg.nodePriorities).map(([name, priority]) => [name, String(priority)]);
+      file.set(path, Object.fromEntries(present), { isLine: true });
+    }
+    file.set([...path, node], String(priorityOfNewNode(pkg.nodePriorities)));
+  }
   toleratePauses(file, pauseCause);
   return file.text();
+}
+
+/** A new node ranks last, so that joining moves no package. */
+function priorityOfNewNode(priorities: Record<string, number>): number {
+  return Math.max(1, Math.min(...Object.values(priorities)) - 1);
+}
+
+/** Returns a note for each package in which `addNodeToPackages` chooses a priority. */
+export function notesOnNewPriorities(packages: readonly Package[], node: string): string[] {
+  return packages.flatMap(({ name, nodePriorities }) =>
+    nodePriorities === undefined
+      ? []
+      : `${node} has the lowest priority in package ${name}, ${priorityOfNewNode(nodePriorities)}; to change it, edit nodePriorities after the join, and run: baton apply`,
+  );
 }
 
 /** Makes a tie-breaker the arbiter, and keeps the other quorum settings. */

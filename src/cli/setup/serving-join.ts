@@ -73,7 +73,7 @@ async function assertMayJoin(join: ServingJoin, plan: ConfigChangePlan | null, i
     'quorum',
     'timing',
     `nodes.${self.name}`,
-    ...cluster.packages.map((it) => `packages.${it.name}.nodes`),
+    ...cluster.packages.flatMap(({ name }) => [`packages.${name}.nodes`, `packages.${name}.nodePriorities`]),
   ];
   const otherEdits = plan && describeOtherEdits(remote, plan, plan.joining.includes(self.name) ? ownKeys : []);
   if (otherEdits !== null) throw new CommandFailure(otherEdits);

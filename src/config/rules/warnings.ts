@@ -9,6 +9,7 @@ import { warnUnusableDrains } from './drain-rules.js';
 import { warnUnusedFailbackDelays } from './priority-rules.js';
 import { warnArbiterOnClusterNode } from './arbiter-hosts.js';
 import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
+import { configuredArbiter } from '../model/arbiter.js';
 import type { ConfigFinding } from '../problem.js';
 import { checkReservedNames } from './reserved-names.js';
 import { checkAdvertisedPrefixLengths, warnNodesWithoutTargets, warnUnusedLayer2Settings } from './routed-rules.js';
@@ -183,6 +184,14 @@ function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
   return findings;
 }
 
+/** Two nodes are not meant, because their file must choose between an arbiter and `quorum: none`. */
+function warnEvenSplit(cluster: Cluster): ConfigFinding[] {
+  const count = cluster.nodes.length;
+  if (count < 4 || count % 2 === 1 || cluster.packages.length === 0 || configuredArbiter(cluster)) return [];
+  const text = `if the ${count} nodes split into two halves, such as two racks or sites, neither has a majority and all packages stop; add an arbiter, for example by running on another host: baton join NODE --tie-breaker`;
+  return [{ path: ['nodes'], atKey: true, text }];
+}
+
 function floatingAddresses(cluster: Cluster): ConfigFinding[] {
   const subnets = new Map<string, IpPrefix[]>();
   const subnetsOn = (net: string, family: 4 | 6): IpPrefix[] => {
@@ -242,6 +251,7 @@ export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
     ...warnSingleHeartbeatNet(cluster),
     ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
     ...checkQuorumNone(cluster),
+    ...warnEvenSplit(cluster),
     ...checkReservedNames(cluster),
     ...warnArbiterOnClusterNode(cluster),
     ...floatingAddresses(cluster),

@@ -21,3 +21,12 @@ function clientNets({ nets, nodes }: Pick<Cluster, 'nets' | 'nodes'>, pkg: Packa
   const assumed = shared.find(({ routed }) => routed) ?? shared[0];
   return assumed === undefined ? [] : [assumed.name];
 }
+
+/** Returns the virtual IPs that remain while those networks are down. Returns undefined if none is down or none remains. */
+export function addressesOnOtherNets({ resources }: Package, netsDown: readonly string[]): string[] | undefined {
+  if (netsDown.length === 0) return undefined;
+  const left = resources.flatMap((it) =>
+    it.kind === 'address' && !netsDown.includes(it.net) ? it.address.address : [],
+  );
+  return left.length > 0 ? left : undefined;
+}

@@ -182,6 +182,7 @@ export function handleInput(context: HealthContext, input: Input): void {
       return;
     case 'host-observed':
       if (input.otherDefaultRoutes) state.otherDefaultRoutes = input.otherDefaultRoutes;
+      if (input.unlistedAddresses) state.unlistedAddresses = input.unlistedAddresses;
       for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) handleObservation(context, nic);
       pathsChanged(context);
       return;

@@ -7,7 +7,7 @@ import type { MissingRoute } from '../wire/health-flags.js';
 import type { HealthInputDropReason } from '../reporting/cause.js';
 import type { Action } from '../action.js';
 import type { NodeEnvironment } from '../environment.js';
-import type { KnownDefaultRoute, CheckFailure, Ms } from '../input.js';
+import type { KnownDefaultRoute, CheckFailure, Ms, UnlistedAddress } from '../input.js';
 import type { NodePresence } from '../wire/poll-content.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { PackageCheckResult } from '../wire/check-report.js';
@@ -178,6 +178,7 @@ export interface HealthState {
   storedDefaultRoutes?: KnownDefaultRoute[];
   /** The address families that have a default route only through interfaces that baton does not manage. */
   otherDefaultRoutes?: (4 | 6)[];
+  unlistedAddresses?: UnlistedAddress[];
   /** Absent if no routed package lacks a route on this node. */
   missingRoutes?: MissingRoute[];
   alarms: Record<string, Alarm>;

@@ -1,4 +1,5 @@
 /** Builds the health stage's part of the node status. */
+import { findRenamedNic } from './interfaces/renamed-nics.js';
 import { bondStatus } from './bonds/bond.js';
 import { failbackHeldUntil } from './interfaces/verdict.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
@@ -148,6 +149,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
   const names = nets.map((part) => part.net);
   const packetsPerSecond = packetRates(nic.packetSamples ?? [], context.now);
   const link = context.state.links.own[nic.nic];
+  const renamedTo = findRenamedNic(context.env, context.state, nic.nic);
   return {
     name: nic.nic,
     net: names[0] ?? net.name,
@@ -177,6 +179,7 @@ function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: Nic
           },
         }
       : {}),
+    ...(renamedTo && { renamedTo }),
   };
 }
 

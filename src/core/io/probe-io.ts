@@ -34,7 +34,15 @@ export type ProbeAction =
    * importance. Another port of these addresses is reported for a minute after it has answered a client. With
    * `reportsProbed`, the readings also name the ports at which an attempt from an ignored source has arrived.
    */
-  | { kind: 'watch-clients'; addresses: string[]; ports: ServicePort[]; ignored: string[]; reportsProbed?: true }
+  | {
+      kind: 'watch-clients';
+      addresses: string[];
+      ports: ServicePort[];
+      ignored: string[];
+      reportsProbed?: true;
+      /** The NICs that carry clients although the configuration does not list them. */
+      unlistedNics?: string[];
+    }
   /**
    * Sends an echo request from that source address. The kernel routes and filters it like a reply to a client, so `nic`
    * only gives a link-local target its scope. A reply on any interface is delivered as `ping-answered`.

@@ -11,7 +11,7 @@ import { maxProbeDelayMs } from '../configured/arp-inspection.js';
 import { isRoutedPackage } from '../configured/routed.js';
 import { clientNetsByPackage } from '../configured/client-nets.js';
 import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
-import { requiredNetsByPackage } from './candidates/required-nets.js';
+import { findNetRequirements } from './candidates/required-nets.js';
 
 /**
  * Tracks for how long each named condition has held without interruption. A condition counts as ended if a placement
@@ -50,7 +50,7 @@ export function buildClusterSnapshot(
     nodeTimeoutMs,
     netDownMs,
     packages,
-    clientNets: requiredNetsByPackage(cluster, nodes, document.orders),
+    ...findNetRequirements(cluster, nodes, document),
     nodes,
     capacities: Object.fromEntries(
       cluster.nodes.flatMap(({ name, capacity }) => (capacity === undefined ? [] : [[name, capacity]])),

@@ -249,7 +249,7 @@ export interface NodeSnapshot extends CoordinatorViewOfNode {
   lossyNets?: Record<string, LossyNet>;
   /** Whether earlier program failures on this node are ignored, because there is no better node. */
   isPardoned?: true;
-  /** Whether readiness tests, and checks that are not required, are ignored on this node for lack of a better one. */
+  /** Whether readiness tests, optional checks and forgone networks are ignored on this node for lack of a better one. */
   isLastResort?: true;
 }
 
@@ -262,6 +262,8 @@ export interface ClusterSnapshot {
   packages: readonly Package[];
   /** The client networks that each package needs (`required-nets.ts`). */
   clientNets: Readonly<Record<string, readonly string[]>>;
+  /** The client networks that are down on each package's node, by its last report. It is empty without a quorum. */
+  forgoneNets?: Readonly<Record<string, readonly string[]>>;
   /** The nodes by name, in configuration order. */
   nodes: Record<string, NodeSnapshot>;
   capacities: Record<string, number>;

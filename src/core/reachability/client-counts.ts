@@ -1,5 +1,6 @@
 /** Tells the driver which ports to count, and records its readings. */
 import { isDeepEqual } from '../base/equality.js';
+import { renamedNics } from '../health/interfaces/renamed-nics.js';
 import type { Ms } from '../input.js';
 import type { PortReading, ProbeInput, ServicePort } from '../io/probe-io.js';
 import { requestRound } from './attempts.js';
@@ -48,7 +49,14 @@ export function updateWatch(context: ReachabilityContext): void {
   const ports = ranked.flat();
   // A standby needs the list too, because the first probe of a package that starts can precede the driver's next update.
   const ignored = addresses.length + ports.length === 0 ? [] : clusterAddresses(context);
-  const watch = { addresses, ports, ignored, ...(reportsProbed && { reportsProbed }) };
+  const unlistedNics = renamedNics(env, context.health);
+  const watch = {
+    addresses,
+    ports,
+    ignored,
+    ...(reportsProbed && { reportsProbed }),
+    ...(unlistedNics.length > 0 && { unlistedNics }),
+  };
   if (isDeepEqual(watch, state.watch)) return;
   state.watch = watch;
   out.push({ kind: 'watch-clients', ...watch });

@@ -155,6 +155,7 @@ export function handleInput(context: ReachabilityContext, input: Input): void {
   const { env, state, membership, now } = context;
   if (isNicTrafficInput(input)) return;
   if (input.kind === 'host-observed') publishOwnAddresses(context);
+  if (input.kind === 'host-observed' && input.unlistedAddresses) state.isWatchStale = true;
   if (env.heard.length > 0) readHeartbeats(context);
   pingSilentNodes(context);
   const revision = clusterState(membership)?.version.revision ?? 0;

@@ -149,7 +149,13 @@ export interface ReachabilityState {
   /** The position from which the next report continues, if the results do not fit in one. */
   reportCursor: number;
   /** The content of the last `watch-clients` action, and whether it must be computed again. */
-  watch: { addresses: string[]; ports: ServicePort[]; ignored: string[]; reportsProbed?: true };
+  watch: {
+    addresses: string[];
+    ports: ServicePort[];
+    ignored: string[];
+    reportsProbed?: true;
+    unlistedNics?: string[];
+  };
   isWatchStale: boolean;
   /** Whether the driver counts clients. */
   isCounting: boolean;

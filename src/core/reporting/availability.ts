@@ -156,7 +156,7 @@ export type ServiceFault = { node: string } & (
 /** Returns why some or all clients cannot use the package, or null. The probes come last, because they do not name a cause. */
 export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   const { node, netsDown, addressesUp, local, reachability, hasAlarm } = facts;
-  if ((netsDown.length > 0 && !addressesUp) || hasAlarm('net-down-nowhere-to-go'))
+  if (!addressesUp && (netsDown.length > 0 || hasAlarm('net-down-nowhere-to-go')))
     return { cause: 'network', node, nets: netsDown };
   const result = facts.checks?.[node];
   const check = result?.fails ?? facts.priorities?.[node]?.serviceFails;

@@ -1,4 +1,5 @@
 /** Finds the interfaces that are down or that have less redundancy than configured. */
+import type { UnlistedAddress } from '../../core/input.js';
 import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
 import { onlineNodeNames } from '../alarm/heard.js';
@@ -19,6 +20,7 @@ export interface KnownNic extends NicCondition {
   nic: string;
   /** It is undefined if only the node's heartbeats are known, which do not report locks. */
   isLocked: boolean | undefined;
+  renamedTo?: UnlistedAddress | undefined;
   /** Where it was last plugged in, if that is known. */
   attachments?: Attachment[] | undefined;
 }
@@ -40,6 +42,7 @@ export function knownNics(status: NodeStatus, reports: readonly NodeStatus[]): K
         health,
         ...(reason && { reason }),
         attachments: status.nets.map(({ quality }) => quality?.attachments?.[`${node}/${nic}`]).find(Boolean),
+        renamedTo: details?.find(({ name }) => name === nic)?.renamedTo,
         isLocked: details?.some(({ name, locked }) => name === nic && locked !== undefined),
       };
     });
@@ -66,6 +69,13 @@ function nicWithPort({ nic, attachments }: KnownNic): string {
 export function adviseOnNics(nics: readonly KnownNic[]): Advice {
   const disabled = nics.find(({ reason }) => reason === 'admin');
   if (disabled) return { fix: { command: `ip link set ${disabled.nic} up`, node: disabled.node } };
+  const renamed = nics.find(({ renamedTo }) => renamedTo !== undefined);
+  if (renamed?.renamedTo) {
+    const { nic, address } = renamed.renamedTo;
+    return {
+      action: `${renamed.nic} was probably renamed to ${nic}, which also has ${address}. Restore the name, or replace it in the configuration file and run \`baton apply\`.`,
+    };
+  }
   const down = nics.filter(isDown);
   const [first] = down;
   if (first === undefined) return { action: 'To see which links work, run `baton links`.' };

@@ -217,7 +217,8 @@ function placementReasons({ pkg, service }: PackageContext): Reason[] {
       ? { code: 'net-down', node, nets: netsDown }
       : { code: 'quoted', text: service.reason, ...(node !== null && service.cause !== 'operator' && { node }) },
   ];
-  if (obstacle === undefined || (service.state !== 'down' && service.state !== 'stopped')) return verdict;
+  const isCutOff = service.state === 'down' || service.state === 'stopped' || service.doubt === 'other-network';
+  if (obstacle === undefined || !isCutOff) return verdict;
   // These decisions say why the package stays, but not what is wrong with it.
   const isHeld =
     obstacle.cause === 'operator' || (pkg.state === 'running' && ['locked', 'kept'].includes(obstacle.cause));

@@ -161,3 +161,16 @@ test.each([
     expect(timing.pollMs).toBe(pollMs);
   },
 );
+
+test('a joining node gets the lowest priority, also if packages share their priorities', () => {
+  const packages = [
+    '  web: { nodes: [alpha, beta], nodePriorities: &ranks { alpha: 101, beta: 100 }, resources: [{ address: 10.77.0.100 }] }',
+    '  mail: { nodes: [alpha, beta], nodePriorities: *ranks, resources: [{ address: 10.77.0.101 }] }',
+  ];
+  const text = PAIR.replace(/^packages:\n(?: .*\n)+/m, `packages:\n${packages.join('\n')}\n`);
+  const pair = parseCluster(text);
+  const withNode = addNodeToConfig(text, pair, 'gamma', { nets: [netOf(3)], notes: [] })!.text;
+  const joined = parseCluster(addNodeToPackages(withNode, pair.packages, 'gamma', null));
+  const ranks = { alpha: 101, beta: 100, gamma: 99 };
+  expect(joined.packages.map(({ nodePriorities }) => nodePriorities)).toEqual([ranks, ranks]);
+});

@@ -19,6 +19,7 @@ function warningsFor({ nodes = 3, packages = 1, addresses = 1, nets = 1, nics = 
   const file = {
     cluster: 'shop',
     key: '/etc/baton/cluster.key',
+    quorum: { arbiter: { baton: { address: '10.200.0.9' } } },
     nets: Object.fromEntries(times(nets, (net) => [`net${net}`, { heartbeat: 'public', announceRate: 10 }])),
     nodes: Object.fromEntries(times(nodes, (node) => [`node${node}`, netsOfNode(node)])),
     packages: Object.fromEntries(

@@ -92,3 +92,20 @@ test.each([
   ]);
   expect(warnings.join().includes('set heartbeat: public on network private1')).toBe(isWarned);
 });
+
+test.each([
+  { nodes: 3, hasArbiter: false, warns: false },
+  { nodes: 4, hasArbiter: false, warns: true },
+  { nodes: 4, hasArbiter: true, warns: false },
+  { nodes: 5, hasArbiter: false, warns: false },
+  { nodes: 6, hasArbiter: false, warns: true },
+])('an even split of $nodes nodes, arbiter $hasArbiter: warning $warns', ({ nodes, hasArbiter, warns }) => {
+  const quorum = "quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } }\n";
+  const more = Array.from(
+    { length: nodes - 2 },
+    (_, i) =>
+      `  node${i}: { public: { primary: eth0, address: 10.77.0.1${i}/24 }, private1: { primary: hb0, address: 10.78.0.1${i}/24 } }\n`,
+  );
+  const warnings = configWarningsWith([[quorum, more.join('') + (hasArbiter ? quorum : '')]]);
+  expect(warnings).toEqual(warns ? [expect.stringContaining(`${nodes} nodes split into two halves`)] : []);
+});

@@ -284,6 +284,21 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     expect(summarize(await read(3), port)).toMatchObject(SERVED);
   });
 
+  it('replies through a renamed interface count once batond has named it', { tags: 'release' }, async () => {
+    const port = portsOf('single datagrams')[0]!;
+    const client: Client = { ...port, from: PREFIXES.IPv4 + HOST.clients[0], habit: 'once' };
+    node.ip(`link add lan9 up type veth peer name lan9 netns ${outside.name}`);
+    outside.ip('link set lan9 up');
+    node.ip(`route add ${client.from} dev lan9`);
+    for (const [unlistedNics, replies] of [[[], false] as const, [['lan9'], true] as const]) {
+      watcher.drainMessages();
+      watcher.send({ ...SETTING.watch, unlistedNics });
+      await read(2);
+      await startClients([client]);
+      expect(summarize(await read(3), port)).toMatchObject({ attempts: true, replies });
+    }
+  });
+
   it('the rules are removed at exit, and the lease continues', async () => {
     watcher.send({ kind: 'release' });
     await watcher.next(({ kind }) => kind === 'released');

@@ -22,3 +22,10 @@ test('the advice to move back to the primary is given only after its hold', () =
   expect(problemsWith({ heldUntil: 1000 }).map(({ fix }) => fix?.command)).toEqual([undefined]);
   expect(problemsWith({ heldUntil: 0 })[0]?.fix?.command).toBe('baton link switch --net public --to eth0');
 });
+
+test('the advice for a missing primary names the card that has its address, if there is one', () => {
+  const missing = { health: 'down', reason: 'missing' } as const;
+  const renamedTo = { nic: 'enp1s0', address: '10.77.0.1' };
+  expect(problemsWith({ ...missing, renamedTo })[0]?.action).toContain('eth0 was probably renamed to enp1s0');
+  expect(problemsWith(missing)[0]?.action).toContain('Check the device and the driver');
+});

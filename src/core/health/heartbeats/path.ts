@@ -13,7 +13,7 @@ import { isRoutedNet } from '../../configured/routed.js';
 import { usesPublicHeartbeatFallback } from './reroute.js';
 import { emptyReplayWindow } from '../sessions/replay.js';
 import { hasSerialLine, SERIAL_NET_NAME } from './serial.js';
-import { receivesPollFrames } from './sign-of-life.js';
+import { lastFrameAt, receivesPollFrames } from './sign-of-life.js';
 import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { PathFailure } from '../../reporting/alarm.js';
@@ -209,11 +209,16 @@ function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPat
   const awaitsCheck = isHeard && !isActiveHeartbeatPath(peer, path);
   const intervals = HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0);
   if (sinceMs <= intervals * env.cluster.timing.heartbeatMs) return;
-  raiseAlarm(context, key, 'path-down', { net, node, ...diagnosePath(context, peer, path) });
+  const failure = diagnosePath(context, peer, path);
+  if (failure !== null) raiseAlarm(context, key, 'path-down', { net, node, ...failure });
 }
 
-/** Finds why a path is down, as far as this node can determine. */
-function diagnosePath(context: HealthContextWithoutActions, peer: PeerState, path: HeartbeatPathState): PathFailure {
+/** Finds why a path is down, as far as this node can determine. Returns null while the next poll frame will tell. */
+function diagnosePath(
+  context: HealthContextWithoutActions,
+  peer: PeerState,
+  path: HeartbeatPathState,
+): PathFailure | null {
   const { env, state, now } = context;
   const { nic, net, usable } = path;
   if (path.kind === 'serial') {
@@ -224,5 +229,9 @@ function diagnosePath(context: HealthContextWithoutActions, peer: PeerState, pat
   if (!usable) return { cause: 'nic-down', on: nic };
   if (now - path.heardAt <= pathTimeoutMs(env, peer, path)) return { cause: 'one-way' };
   if (isRoutedNet(env.cluster, net)) return { cause: 'not-routed', to: path.to };
-  return { cause: receivesPollFrames(context, peer.node, net) ? 'blocked' : 'no-frames' };
+  // Only a frame that arrived after the heartbeats had failed shows that the link works.
+  const failedAt = Math.max(path.since, path.heardAt + pathTimeoutMs(env, peer, path));
+  const frameAt = lastFrameAt(state, peer.node, [bridgedNetName(env, net)]);
+  if (frameAt > failedAt && receivesPollFrames(context, peer.node, net)) return { cause: 'blocked' };
+  return now - frameAt > 2 * env.cluster.timing.pollMs ? { cause: 'no-frames' } : null;
 }

@@ -1,6 +1,12 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
 import type { Reason } from '../../reporting/reason.js';
-import { findBlocker, lossyNetsOf, packageNamesPlacedOn, type PlacementContext } from './eligibility.js';
+import {
+  findBlocker,
+  lossyNetsOf,
+  packageNamesPlacedOn,
+  packageNetsDownOrUnknown,
+  type PlacementContext,
+} from './eligibility.js';
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
 import { findFailedTest } from './readiness-tests.js';
@@ -21,6 +27,7 @@ export function chooseBestNode(
     else why.push(blocker);
   }
   const orderings: ((node: string) => number)[] = [
+    (node) => packageNetsDownOrUnknown(snapshot, candidate, node, false).length,
     (node) => (findFailedTest(snapshot, candidate, node) === null ? 0 : 1),
     (node) => lossyNetsOf(snapshot, candidate, node).filter(({ isLossy }) => isLossy).length,
   ];

@@ -60,6 +60,12 @@ export function packageNetsDownOrUnknown(
   return packageNets(snapshot, candidate).filter((net) => (snapshot.nodes[node]?.nets[net] ?? null) === up);
 }
 
+/** Returns whether a node on which these networks are `down` would serve some clients, and all that are served now. */
+function lacksOnlyForgoneNets(snapshot: ClusterSnapshot, candidate: Package, down: readonly string[]): boolean {
+  const forgone = snapshot.forgoneNets?.[candidate.name] ?? [];
+  return down.length < packageNets(snapshot, candidate).length && down.every((net) => forgone.includes(net));
+}
+
 /** Returns the package's networks on which the node has no clean interface. */
 export function lossyNetsOf(
   snapshot: ClusterSnapshot,
@@ -192,7 +198,8 @@ export function findBlocker(
   // An operator may move the package to a node that keeps losing its lease, if its current node is no better.
   if (!there.keepsLease && (!byOperator || isServedSteadily(snapshot, candidate))) return { code: 'loses-lease', node };
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
-  if (down.length > 0) return { code: 'net-down', node, nets: down };
+  if (down.length > 0 && !(there.isLastResort && lacksOnlyForgoneNets(snapshot, candidate, down)))
+    return { code: 'net-down', node, nets: down };
   const unknown = packageNetsDownOrUnknown(snapshot, candidate, node, null);
   if (unknown.length > 0) return { code: 'net-unknown', node, nets: unknown };
   const unmet = unmetRequiredCheck(snapshot, candidate, node);

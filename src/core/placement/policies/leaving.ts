@@ -35,7 +35,7 @@ interface DeparturePolicy {
   /**
    * The worst node that is better than that. A `banned` node is healthy, but the package has failed there before. A
    * `degraded` one fails an optional check or a readiness test, lags behind the cluster state or keeps losing its lease.
-   * A node whose network is down, or that fails a required check, is never chosen.
+   * It may also lack a network that the package already does without. A node that fails a required check is never chosen.
    */
   worstDestination: 'healthy' | 'banned' | 'degraded';
   /** Which of the worse nodes is tried. `all-in-turn` includes the package's own, even if it may not fail over. */

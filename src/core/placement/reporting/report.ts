@@ -9,7 +9,7 @@ import * as membership from '../../membership/member.js';
 import type { NodeStatus, PackageStatus } from '../../status.js';
 import { assessAvailability, type AvailabilityFacts } from '../../reporting/availability.js';
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { lossyNetsOf, packageNetsDownOrUnknown, packageNamesPlacedOn } from '../candidates/eligibility.js';
+import { lossyNetsOf, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { packageChecksStatus } from '../candidates/check-results.js';
 import { prerequisiteProblems } from '../candidates/prerequisites.js';
 import { findLock } from '../candidates/locks.js';
@@ -21,7 +21,7 @@ import type { ClusterSnapshot, PlacementStageContext } from '../state.js';
 import { isHeardByCoordinator, isPlacedOnSilentNode, observePackage, reportedPackageState } from './observation.js';
 import type { PlacementVerdict } from '../verdict.js';
 import { explainPlacementCause } from './wording.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
+import { addressesOnOtherNets, clientNetsByPackage } from '../../configured/client-nets.js';
 
 /** A failover ends within this time, so a package that is not running for longer is reported. */
 const downAfterMs = ({ nodeTimeoutMs }: ClusterSnapshot): number => 2 * nodeTimeoutMs;
@@ -252,9 +252,6 @@ function describeNetsDown(
 ): Pick<PackageStatus, 'netsDown' | 'addressesUp'> {
   const netsDown = clientNetsByPackage(cluster)[pkg.name]!.filter((net) => snapshot.nodes[node]?.nets[net] === false);
   if (netsDown.length === 0) return {};
-  if (packageNetsDownOrUnknown(snapshot, pkg, node, false).length > 0) return { netsDown };
-  const addressesUp = pkg.resources.flatMap((it) =>
-    it.kind === 'address' && !netsDown.includes(it.net) ? it.address.address : [],
-  );
-  return { netsDown, addressesUp };
+  const addressesUp = addressesOnOtherNets(pkg, netsDown);
+  return { netsDown, ...(addressesUp && { addressesUp }) };
 }
