@@ -118,6 +118,7 @@ type TakeoverCause =
   | 'refresh'
   | 'refused'
   | 'refused-before'
+  | 'competing-route'
   | 'removed-by-other'
   | 'restart'
   | 'rival'

@@ -110,6 +110,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   'raised-at-start': 'batond brought the interface up when it started',
   drained: 'the previous node has finished draining its connections',
   'configured-late': 'the host configured the interface after batond had started',
+  'competing-route': 'an idle standby interface had an IPv6 route that competed with the active interface',
   'removed-by-other': 'another program removed an address or route',
   'put-by-other': 'another program added the address where it does not belong',
   'put-back-by-other': 'another program put addresses back on an inactive interface',

@@ -37,7 +37,7 @@ export function hasFailedDad(address: Address): boolean {
   return address.family === 6 && (address.flags & IFA_F_DADFAILED) !== 0;
 }
 
-function metricOf(route: Route): number {
+export function metricOf(route: Route): number {
   return route.metric ?? (route.family === 4 ? 0 : 1024);
 }
 

@@ -16,20 +16,30 @@ export function isInSamePrefix(first: PrefixedAddress, second: PrefixedAddress):
   return first.prefixLength === second.prefixLength && samePrefix(first.local, second.local, first.prefixLength);
 }
 
+export function isKernelPrefixRoute({ family, protocol, gateway, destination }: Route): boolean {
+  return family === 6 && protocol === PROTOCOL_KERNEL && gateway === undefined && !destination.endsWith('/128');
+}
+
+/** Returns whether the destination of the IPv6 route is the address's prefix. */
+export function isWithinRoute(address: Address, { destination }: Route): boolean {
+  const [local = '', length] = destination.split('/');
+  return address.family === 6 && isInSamePrefix(address, { local, prefixLength: Number(length) });
+}
+
+/** Returns the metric of the route that the kernel creates for an IPv6 address, or null if it creates none. */
+export function prefixRouteMetric({ flags, metric = DEFAULT_METRIC }: Address): number | null {
+  return (flags & IFA_F_NOPREFIXROUTE) === 0 ? metric : null;
+}
+
 /** Returns the NIC's routes that the kernel created for the `leaving` addresses, and that no `staying` address needs. */
 export function orphanedPrefixRoutes(
   { routes }: NicObservation,
   leaving: readonly Address[],
   staying: readonly Address[],
 ): Route[] {
-  return routes.filter(({ family, protocol, gateway, destination, metric }) => {
-    if (family !== 6 || protocol !== PROTOCOL_KERNEL || gateway !== undefined || destination.endsWith('/128'))
-      return false;
-    const [local = '', length] = destination.split('/');
-    const isInside = (address: Address): boolean =>
-      address.family === 6 && isInSamePrefix(address, { local, prefixLength: Number(length) });
-    const hasCreated = (address: Address): boolean =>
-      (address.flags & IFA_F_NOPREFIXROUTE) === 0 && (address.metric ?? DEFAULT_METRIC) === metric && isInside(address);
+  return routes.filter(isKernelPrefixRoute).filter((route) => {
+    const isInside = (address: Address): boolean => isWithinRoute(address, route);
+    const hasCreated = (address: Address): boolean => prefixRouteMetric(address) === route.metric && isInside(address);
     return leaving.some(hasCreated) && !staying.some(isInside);
   });
 }

@@ -30,7 +30,7 @@ import { nicConfigApplicableToTarget } from './applicable-config.js';
 import { existingAddressesAndRoutesOnStandby, forgetMissingItems } from './learning.js';
 import { withoutUnavailableAddresses } from './leased-addresses.js';
 import { startStandbyMacTestIfNeeded, prependMacSteps, forgetMacOfChange } from './mac-follow.js';
-import type { KernelChangePlan } from './plan-draft.js';
+import type { AddressMovePlanInput, KernelChangePlan } from './plan-draft.js';
 import { planAddressMove } from './plan.js';
 import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
 import {
@@ -78,23 +78,35 @@ export function planNetChange(
   to: NicObservation,
   nicConfig: NicConfig,
 ): KernelChangePlan {
+  return planAddressMove(addressMoveInput(context, own, to, nicConfig));
+}
+
+export function addressMoveInput(
+  context: TakeoverContext,
+  own: NodeNet,
+  to: NicObservation,
+  nicConfig: NicConfig,
+): AddressMovePlanInput {
   const { env, state, now } = context;
   const net = state.nets[own.net];
   const active = net?.active;
   const mine = primaryAndStandbyNics(own);
   const taken = net ? withoutRefusedRoutes(nicConfig, own, net, to.nic, now) : nicConfig;
-  return planAddressMove({
+  return {
     nicConfig: configForTarget(context, own, taken, to),
     home: own.primary,
     target: to,
     others: otherObservedNics(env, own, to.nic),
     gone: active === undefined || active in env.host || active === to.nic ? [] : [active],
     beside: Object.values(env.host).filter((observed) => !mine.includes(observed.nic)),
+    usedByOtherNets: Object.values(state.nets).flatMap((other) =>
+      other.net === own.net ? [] : [other.active, pendingChange(other)?.to ?? other.active],
+    ),
     ledger: ownedResourcesForNet(context, own),
     virtualIps: floatingAddresses(env.cluster).flatMap((floating) => (floating.net === own.net ? floating.prefix : [])),
     asksAgain: isDadRetryDue(context, net),
     expectsIfup: net?.hostScripts.expectsIfup === true,
-  });
+  };
 }
 
 /**

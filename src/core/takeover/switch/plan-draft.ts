@@ -23,6 +23,8 @@ export interface AddressMovePlanInput {
   gone: readonly string[];
   /** All other observed interfaces, of any network. The plan must not affect their routes. */
   beside: readonly NicObservation[];
+  /** The shared standby interfaces that carry another network, or are about to. */
+  usedByOtherNets?: readonly string[];
   ledger: OwnedResources;
   /** The network's virtual IPs, which follow in a change of their own. */
   virtualIps?: readonly IpPrefix[];

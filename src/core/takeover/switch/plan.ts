@@ -21,6 +21,7 @@ import {
   NUD_PERMANENT,
 } from '../nic-config/identity.js';
 import { isInSamePrefix, orphanedPrefixRoutes } from '../nic-config/prefix-routes.js';
+import { competingRoutes } from './competing-routes.js';
 import { findDuplicateAddresses } from './duplicate.js';
 import { KernelChangePlan, type AddressMovePlanInput } from './plan-draft.js';
 import { planAdvertisedRouteCopies, planIpv4RouteMoves, planIpv6RouteMoves } from './plan-routes.js';
@@ -38,6 +39,7 @@ export function planAddressMove(input: AddressMovePlanInput): KernelChangePlan {
   deleteOldCopies();
   removeOldAddresses(plan, input);
   removeOldPrefixRoutes(plan, input);
+  removeCompetingRoutes(plan, input);
   removeFromMissingNics(plan, input);
   removeOldNeighbors(plan, input);
   leaveGroups(plan, input);
@@ -143,6 +145,11 @@ function removeOldPrefixRoutes(
     for (const route of orphanedPrefixRoutes(observed, leaving, staying))
       plan.push({ do: 'delete-route', route }, { do: 'delete-route', route });
   }
+}
+
+/** These steps need no undo, because an interface gets the network's routes whenever it gets its addresses. */
+function removeCompetingRoutes(plan: KernelChangePlan, input: AddressMovePlanInput): void {
+  for (const route of competingRoutes(input)) plan.push({ do: 'delete-route', route }, { do: 'delete-route', route });
 }
 
 /**

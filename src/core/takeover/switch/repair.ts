@@ -6,7 +6,7 @@
  */
 import type { Cause } from '../../reporting/cause.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import { PACKAGE_ROUTE_PROTOCOL, type NicObservation, type Route } from '../../input.js';
+import { PACKAGE_ROUTE_PROTOCOL, type Ms, type NicObservation, type Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { routeForNic } from '../nic-config/advertised-routes.js';
 import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
@@ -23,7 +23,8 @@ import {
 import { onlyMonitors } from '../host/involvement.js';
 import { configuredAddressKeys, otherObservedNics } from '../host/own-nets.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
-import { beginNetChange, configForTarget } from './net-change.js';
+import { competingRoutes } from './competing-routes.js';
+import { addressMoveInput, beginNetChange, configForTarget } from './net-change.js';
 import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
 import { isWaitingForHostScripts, planReaddWithoutDad } from './host-scripts.js';
 import {
@@ -36,6 +37,9 @@ import { managedAddressKeys } from './learning.js';
 import { refusedRoutesDueForRetry, pruneRefusedRoutes } from './refused-routes.js';
 import { wouldBreakIfup, originalRoute } from './substitute-routes.js';
 import type { NetState } from './state.js';
+
+/** Routers advertise at most every 3 s (RFC 4861 section 10), so a route that returns sooner was put back by a program. */
+const READVERTISED_MIN_MS: Ms = 2000;
 
 interface Drift {
   /** The managed addresses that the active interface lacks. */
@@ -63,6 +67,8 @@ interface Drift {
   disputed: string[];
   /** The network's items that appeared on the primary interface for the first time while the network is on a standby. */
   late: string[];
+  /** The autoconfigured routes of idle standby interfaces that the kernel may prefer to those of the active interface. */
+  competing: string[];
 }
 
 /**
@@ -100,6 +106,7 @@ export function repairNicConfigIfNeeded(
     ...found.refused,
     ...found.disputed,
     ...found.late,
+    ...found.competing,
   ];
   if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.outcomes.retryAt) return false;
   const supplied = found.missing.filter(
@@ -122,7 +129,16 @@ export function repairNicConfigIfNeeded(
   }
   if (net.repairs.wasComplete && byOthers.length > 0 && !hasPrimaryJustReturned(context, own, net))
     countInterference(context, net, byOthers);
+  else if (found.competing.length > 0) trackCompetingRoutes(context, net, found.competing);
   return true;
+}
+
+function trackCompetingRoutes(context: TakeoverContext, net: NetState, destinations: string[]): void {
+  const { competingRemovedAt, holdUntil } = net.repairs;
+  const isPutBack =
+    competingRemovedAt !== undefined && context.now < Math.max(competingRemovedAt, holdUntil) + READVERTISED_MIN_MS;
+  if (isPutBack) countInterference(context, net, destinations);
+  net.repairs.competingRemovedAt = context.now;
 }
 
 /** Marks addresses that the host no longer provides as baton's own, so that they go when the node is renumbered. */
@@ -180,13 +196,14 @@ function attributeToLinkLoss(found: Drift, { linkLoss }: NetState): void {
   found.lost = [];
 }
 
-function causeOf({ missing, lost, astray, dropped, refused, disputed, late }: Drift, net: NetState): Cause {
+function causeOf({ missing, lost, astray, dropped, refused, disputed, late, competing }: Drift, net: NetState): Cause {
   if (missing.length > 0) return net.repairs.wasComplete ? 'removed-by-other' : 'raised-at-start';
   if (astray.length > 0) return net.outcomes.leftOn == null ? 'put-back-by-other' : 'not-taken-back';
   if (lost.length > 0) return 'removed-by-other';
   if (dropped.length > 0) return 'dropped-with-link';
   if (late.length > 0) return 'configured-late';
   if (refused.length > 0) return 'refused-before';
+  if (competing.length > 0) return 'competing-route';
   return disputed.length > 0 ? 'asked-again' : 'raised-at-start';
 }
 
@@ -293,5 +310,9 @@ function findDrift(
   }
   const disputed = isDadRetryDue(context, net) ? duplicate : [];
   const refused = refusedRoutesDueForRetry(own, net, wanted, context.now);
-  return { missing, lost, astray, dropped: [], ended, refused, disputed, late: [] };
+  // An idle primary learns its routes again from each advertisement, but those come after the active interface's.
+  const competing = competingRoutes(addressMoveInput(context, own, active, wanted))
+    .filter(({ nic }) => nic !== own.primary)
+    .map(({ destination }) => destination);
+  return { missing, lost, astray, dropped: [], ended, refused, disputed, late: [], competing };
 }

@@ -131,6 +131,8 @@ export interface RepairState {
   lastAt: Ms;
   /** The time before which no further repair is made. */
   holdUntil: Ms;
+  /** The time of the last removal of an idle interface's competing routes. */
+  competingRemovedAt?: Ms;
 }
 
 export interface OwnAddressesState {
