@@ -17,6 +17,8 @@ export interface HostAddress {
    * that is no longer active.
    */
   isEnding?: true;
+  /** This is set for an IPv6 privacy address (RFC 8981), which the host replaces daily and at each boot. */
+  isTemporary?: true;
 }
 
 export interface HostNic {
@@ -71,6 +73,7 @@ interface IpLinkJson {
     local?: string;
     prefixlen?: number;
     scope?: string;
+    temporary?: boolean;
     valid_life_time?: number;
     preferred_life_time?: number;
   }[];
@@ -105,7 +108,8 @@ export function parseHostNics(json: unknown): HostNic[] {
       const { valid_life_time: validS = FOREVER } = shown;
       const lifetime = validS === FOREVER ? {} : { validS, ...ending };
       const linkLocal = family === 6 && shown.scope === 'link';
-      return [{ family, address: shown.local, prefixLength: shown.prefixlen, linkLocal, ...lifetime }];
+      const privacy = shown.temporary === true ? ({ isTemporary: true } as const) : {};
+      return [{ family, address: shown.local, prefixLength: shown.prefixlen, linkLocal, ...lifetime, ...privacy }];
     });
     return [
       {

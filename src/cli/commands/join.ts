@@ -80,7 +80,7 @@ export default class Join extends GenerateConfigCommand {
     'tie-breaker': Flags.boolean({ description: "Make this host the cluster's tie-breaker instead of a node" }),
     address: Flags.string({
       description:
-        'HOST[:PORT] at which the nodes reach the tie-breaker (default: the configured address, or else the source address of the SSH connection)',
+        'HOST[:PORT] at which the nodes reach the tie-breaker (default: the configured address, or else a stable address in the subnet of the SSH connection)',
       dependsOn: ['tie-breaker'],
     }),
     credentials: Flags.string({

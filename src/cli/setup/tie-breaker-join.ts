@@ -20,8 +20,10 @@ import type { RemoteShell } from '../remote-shell.js';
 import { whyConfigPlanIsBlocked } from '../plan.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
+import { stableAddressFor } from './stable-address.js';
 import { APPLY_ADVICE, requireTieBreakerAddress } from './tie-breaker-config.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { listHostNics } from '../../host/host.js';
 import { readFileOrNull } from '../../host/host-files.js';
 
 export const TIE_BREAKER_UNIT = 'baton-tie-breaker.service';
@@ -106,8 +108,7 @@ async function fetchFromNode(
   const { host, address } = options;
   if (address !== undefined)
     return requireCredentials(await runArbiterCommand(node, 'credentials', '--address', address), host);
-  const connection = (await node.shell.run('echo "$SSH_CONNECTION"')).toString();
-  const source = parseAddress(connection.split(' ')[0]!)?.address;
+  const source = await addressSeenByNode(node, log);
   const output = await runArbiterCommand(
     node,
     'credentials',
@@ -116,9 +117,28 @@ async function fetchFromNode(
   const credentials = requireCredentials(output, host);
   if (source !== undefined && source !== credentials.host && parseAddress(credentials.host) !== null)
     log(
-      `The configuration names ${credentials.host} as the tie-breaker, but ${host} sees this host as ${source}. To move the tie-breaker to that address, run this command with: --address ${source}`,
+      `The configuration names ${credentials.host} as the tie-breaker, but ${host} reaches this host at ${source}. To move the tie-breaker to that address, run this command with: --address ${source}`,
     );
   return credentials;
+}
+
+/** Returns the source address of the SSH connection, or a more stable one in its subnet. */
+async function addressSeenByNode(node: RemoteNode, log: Log): Promise<string | undefined> {
+  const connection = (await node.shell.run('echo "$SSH_CONNECTION"')).toString();
+  const source = parseAddress(connection.split(' ')[0]!)?.address;
+  if (source === undefined) return undefined;
+  // A tie-breaker does not need the ip command otherwise, so it may be missing.
+  const stable = stableAddressFor(source, await listHostNics().catch(() => []));
+  switch (stable.kind) {
+    case 'static':
+      return stable.address;
+    case 'assigned':
+      log(`This host's address ${stable.address} is assigned automatically. Make sure that it does not change.`);
+      return stable.address;
+    case 'none':
+      log(`${node.host} sees this host as ${source}, a temporary address, and this host has no other in that subnet.`);
+      return undefined;
+  }
 }
 
 async function readFromInput({ address }: TieBreakerJoinOptions): Promise<TieBreakerCredentials> {

@@ -1,0 +1,23 @@
+/** Chooses an address at which other hosts can still reach this one after a reboot. The function is pure. */
+import type { HostNic } from '../../host/host.js';
+import { subnetHolds } from './survey.js';
+
+export type StableAddress =
+  /** An `assigned` address comes from DHCP or from router advertisements, and usually stays the same. */
+  { kind: 'static' | 'assigned'; address: string } | { kind: 'none' };
+
+/**
+ * Returns the most stable address in the subnet of `source`, from which this host has reached another. A source that
+ * this host does not have was translated on the way, and is returned as it is.
+ */
+export function stableAddressFor(source: string, host: readonly HostNic[]): StableAddress {
+  const addresses = host.find((nic) => nic.addresses.some(({ address }) => address === source))?.addresses ?? [];
+  const used = addresses.find(({ address }) => address === source);
+  if (used?.validS === undefined) return { kind: 'static', address: source };
+  const candidates = [used, ...addresses].filter(
+    (it) => !it.isTemporary && !it.isEnding && (subnetHolds(used, it.address) || subnetHolds(it, source)),
+  );
+  const permanent = candidates.find(({ validS }) => validS === undefined);
+  if (permanent) return { kind: 'static', address: permanent.address };
+  return candidates[0] ? { kind: 'assigned', address: candidates[0].address } : { kind: 'none' };
+}
