@@ -17,6 +17,8 @@ export interface TopologyData {
   notes: Readonly<Record<string, string>>;
   /** Returns a NIC's color and the text under its name. If it is absent, the NIC has no color and shows its role. */
   nicState?: (node: string, nic: ScenarioLayoutNic) => NicState;
+  /** Returns the CSS classes of a network's cables. If it is absent, all networks look alike. */
+  netClasses?: (net: string) => string;
 }
 
 export interface NicState {
@@ -55,7 +57,7 @@ export function renderTopology(data: TopologyData, form: 'wide' | 'narrow' = 'wi
   return markup`<div class="drawing" tabindex="0" role="region" aria-label="${data.title}"><svg class="topology" width="${plan.width}" height="${plan.height}" viewBox="0 0 ${plan.width} ${plan.height}" role="img" aria-label="${data.title}">
 <g class="wires">${plan.clients.map(({ x, y, width, height, to }) => curve('cable plain', isNarrow ? [x, y + height / 2] : [x + width / 2, y + height], to, isNarrow))}
 ${plan.trunks.map((trunk) => trunkLine(trunk, mark({ kind: 'trunk', name: trunk.name })))}
-${plan.cables.map((cable) => cableLine(cable, mark({ kind: 'cable', node: cable.node, nic: cable.card }), isNarrow))}
+${plan.cables.map((cable) => cableLine(cable, mark({ kind: 'cable', node: cable.node, nic: cable.card }), isNarrow, netClassesOf(cable, data)))}
 ${plan.serial ? serialLine(plan.serial, mark({ kind: 'serial' }), isNarrow) : null}</g>
 ${plan.clients.map((one) => guest(one, mark({ kind: 'client', name: one.name }) ?? (one.arbiter ? (mark({ kind: 'arbiter' }) ?? mark({ kind: 'arbiter', name: one.name })) : undefined)))}
 ${plan.disks.map((box) => disk(box, mark({ kind: 'arbiter' })))}
@@ -87,13 +89,20 @@ function curve(
   return markup`<path class="${style}" d="M${x} ${y}C${x + bendX} ${y + bend} ${toX - bendX} ${toY - bend} ${toX} ${toY}">${title}</path>`;
 }
 
+function netClassesOf({ node, card }: CableLayout, { setting, netClasses }: TopologyData): string[] {
+  const nics = setting.nodes.find(({ name }) => name === node)?.nics ?? [];
+  const net = nics.find(({ cables }) => cables.some((cable) => cable.card === card))?.net ?? null;
+  return net === null || netClasses === undefined ? [] : [netClasses(net)];
+}
+
 function cableLine(
   { node, card, switch: home, from, to }: CableLayout,
   mark: DiagramElementMark | undefined,
   isNarrow: boolean,
+  netClasses: readonly string[],
 ): Markup {
   const title = `cable from ${node}.${card} to switch ${home}${mark ? `: ${mark.text}` : ''}`;
-  return curve(`cable ${stateOf(mark)}`, from, to, isNarrow, markup`<title>${title}</title>`);
+  return curve(['cable', stateOf(mark), ...netClasses].join(' '), from, to, isNarrow, markup`<title>${title}</title>`);
 }
 
 function trunkLine(

@@ -106,6 +106,17 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await saveScreenshot(ann, 'all-well');
   });
 
+  test('the packages are above the node cards, which use the whole width, and each network has its own line', async () => {
+    const boxOf = async (selector: string) => (await ann.locator(selector).boundingBox())!;
+    const [packages, nodes, board] = await Promise.all([boxOf('#held'), boxOf('#cluster'), boxOf('#board')]);
+    expect(packages.y + packages.height).toBeLessThan(nodes.y);
+    expect(nodes.width).toBe(board.width);
+    for (const property of ['stroke', 'strokeDasharray']) {
+      const styles = `[...document.querySelectorAll('.wide .cable.noted')].map((it) => getComputedStyle(it).${property})`;
+      expect(new Set(await ann.evaluate<string[]>(styles)).size).toBe(2);
+    }
+  });
+
   test(
     'an audit can be run from the console, which keeps updating meanwhile',
     { tags: 'release', timeout: 660_000 },

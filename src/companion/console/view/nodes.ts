@@ -35,6 +35,7 @@ import {
 import { topologyNics } from './topology-model.js';
 import { portStateLabel } from '../../../render/text/bond-words.js';
 import { bondPortsOf } from './link-marks.js';
+import { netLabel } from './net-style.js';
 
 const FENCE_STATES: Readonly<Record<MembershipStatus['fences'][number]['state'], string>> = {
   due: 'pending',
@@ -132,7 +133,7 @@ function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: S
   ];
   return [
     statusChip(nicDisplayState(nicHealthAndReason(status, node, name))),
-    markup`<span class="muted">${net}${role === null ? null : `, ${role}`}</span>`,
+    markup`<span class="muted">${net === null ? null : netLabel(snapshot.cluster, net)}${role === null ? null : `, ${role}`}</span>`,
     remarks.filter((text) => text !== '').map((text) => markup`<small>${text}</small>`),
   ];
 }

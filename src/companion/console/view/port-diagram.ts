@@ -11,6 +11,7 @@ import type { NetworkSegment } from '../../../simulation/what-if/wiring.js';
 import { nicDisplayState, nicHealthAndReason, nodeDisplayState, type ConsoleSnapshot } from '../snapshot.js';
 import { compareNames } from '../wiring.js';
 import { bondPortsOf, portMark, faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { netLabel } from './net-style.js';
 import { cablesOfNic } from './topology-model.js';
 
 /** With more switches than this, they are below each other even on a wide screen. */
@@ -46,7 +47,8 @@ export function portDiagram(snapshot: ConsoleSnapshot): Markup {
       targetStop(snapshot, segment, marks),
       switches.map((drawn, i) => switchStop(snapshot, drawn, marks, i === switches.length - 1)),
     ];
-    const heading = segments.length > 1 ? markup`<h3>Network ${segment.nets.join(', ')}</h3>` : null;
+    const labels = segment.nets.map((net, i) => markup`${i > 0 ? ', ' : ''}${netLabel(snapshot.cluster, net)}`);
+    const heading = segments.length > 1 ? markup`<h3>Network ${labels}</h3>` : null;
     return markup`<div class="segment" data-key="${segment.nets[0]!}">${heading}<div class="stops${switches.length <= MAX_SWITCHES_IN_A_ROW ? ' few' : ''}">${stops}</div></div>`;
   })}`;
 }

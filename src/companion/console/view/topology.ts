@@ -21,6 +21,7 @@ import {
 } from '../snapshot.js';
 import { statusChip, nodeDisplayColor } from './widgets.js';
 import { bondPortsOf, portMark, faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
+import { netClasses, netLabel } from './net-style.js';
 import { portDiagram } from './port-diagram.js';
 import { buildTopologyModel } from './topology-model.js';
 
@@ -44,6 +45,7 @@ function nodeDiagram(snapshot: ConsoleSnapshot): Markup {
         .filter(({ name }) => isNodeOnline(status, name))
         .map(({ name }) => [name, nodeNote(snapshot, name)]),
     ),
+    netClasses: (net) => netClasses(snapshot.cluster, net),
     nicState: (node, { name, role }) => {
       const { tone, short } = nicDisplayState(nicHealthAndReason(status, node, name));
       if (isActiveNic(snapshot, node, name) && tone !== 'bad')
@@ -52,7 +54,12 @@ function nodeDiagram(snapshot: ConsoleSnapshot): Markup {
     },
   };
   // The style sheet shows whichever of the two fits the screen.
-  return markup`<div class="wide">${renderTopology(data)}</div><div class="narrow">${renderTopology(data, 'narrow')}</div>`;
+  return markup`<div class="wide">${renderTopology(data)}</div><div class="narrow">${renderTopology(data, 'narrow')}</div>${netLegend(snapshot)}`;
+}
+
+function netLegend({ cluster }: ConsoleSnapshot): Markup {
+  const labels = cluster.nets.map(({ name }) => markup`<span>${netLabel(cluster, name)}</span> `);
+  return markup`<p class="legend">${labels}<span>A thick cable carries the traffic.</span></p>`;
 }
 
 function nodeNote({ daemon: { status } }: ConsoleSnapshot, node: string): string {
