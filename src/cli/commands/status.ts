@@ -29,7 +29,7 @@ export default class Status extends BatonCommand {
     verbose: Flags.boolean({
       char: 'v',
       description:
-        'Also show the internals: the scheduling delay, the configuration revision, the term, the lease and the gate',
+        'Show the details that do not fit the terminal, and the internals: the scheduling delay, the configuration revision, the term, the lease and the gate',
       default: false,
     }),
     check: Flags.boolean({

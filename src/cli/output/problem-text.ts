@@ -3,6 +3,7 @@ import { adviceLines, type Problem } from '../../render/diagnosis/diagnose.js';
 import type { Finding } from '../../render/diagnosis/finding.js';
 import { noColors, type Colorizer } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
+import { wrapProse } from '../../render/text/wrap.js';
 
 const RELATED_SHOWN = 3;
 
@@ -44,15 +45,18 @@ function detailLines(problem: Problem, previous: Problem | undefined, paint: Col
 /** The column in which the text after a label such as `CRITICAL` or `HEALTHY` begins. */
 export const LABEL_WIDTH = 'CRITICAL  '.length;
 
-export function problemHeadline(problem: Problem, paint: Colorizer): string {
-  return `${problem.severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ')}  ${findingText(problem, paint)}`;
+export function problemHeadline(problem: Problem, paint: Colorizer, width: number): string[] {
+  const label = problem.severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ');
+  return wrapProse(`${label}  `, findingText(problem, paint), width);
 }
 
-export function problemsText(problems: readonly Problem[], paint: Colorizer): string[] {
+export function problemsText(problems: readonly Problem[], paint: Colorizer, width = Infinity): string[] {
   const indent = ' '.repeat(LABEL_WIDTH);
   return problems.flatMap((problem, i) => [
-    problemHeadline(problem, paint),
-    ...detailLines(problem, problems[i - 1], paint, briefRelatedLines(problem)).map((line) => `${indent}${line}`),
+    ...problemHeadline(problem, paint, width),
+    ...detailLines(problem, problems[i - 1], paint, briefRelatedLines(problem)).flatMap((line) =>
+      wrapProse(indent, line, width),
+    ),
     '',
   ]);
 }

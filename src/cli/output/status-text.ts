@@ -1,11 +1,11 @@
 /**
  * Formats the text output of `baton status`: first the verdict or the problems, then the cluster, then the NICs and networks of this
- * node.
+ * node. On a terminal, the packages and the nodes follow the verdict, and healthy details are left out if they do not fit.
  */
 import type { DaemonStatus } from '../../client/document.js';
-import type { NicStatus, NodeStatus } from '../../core/status.js';
+import type { MembershipStatus, NicStatus, NodeStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
-import { clusterText } from '../../render/text/cluster-text.js';
+import { clusterText, membershipText, nodeTable, packageNotes, packageTable } from '../../render/text/cluster-text.js';
 import { configStatusText } from './config-status-text.js';
 import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
@@ -14,8 +14,9 @@ import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
 import { bondPortText, nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
-import { formatTable, visibleWidth } from '../../render/text/table.js';
+import { fitsWidth, formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
+import { wrapProse } from '../../render/text/wrap.js';
 
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;
@@ -76,7 +77,7 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): st
     ];
   });
   const lines = formatTable(columns, rows, paint.dim);
-  if (lines.every((line) => visibleWidth(line) <= width)) return lines;
+  if (fitsWidth(lines, width)) return lines;
   const [titles, ...short] = formatTable(
     columns.slice(0, -1),
     rows.map((row) => row.slice(0, -1)),
@@ -114,7 +115,7 @@ function daemonText({ version, uptimeMs, lateness }: DaemonStatus, paint: Colori
 interface StatusTextOptions {
   /** The number of columns of the terminal. */
   width?: number;
-  /** The number of its rows. If the text is longer, it repeats the verdict at its end. */
+  /** The number of its rows. A terminal of unknown size reports 0 rows, and gets the same text as a pipe. */
   height?: number;
   isVerbose?: boolean;
   omitsProblems?: boolean;
@@ -124,41 +125,119 @@ function rowsOnScreen(lines: readonly string[], width: number): number {
   return lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(visibleWidth(line) / width)), 0);
 }
 
-function problemsReminder(problems: readonly Problem[], paint: Colorizer): string[] {
+function problemsReminder(problems: readonly Problem[], paint: Colorizer, width: number): string[] {
   if (problems.length === 0) return [];
   const more = problems.length === 1 ? 'the details' : `all ${problems.length} problems`;
   return [
-    problemHeadline(problems[0]!, paint),
+    ...problemHeadline(problems[0]!, paint, width),
     `${' '.repeat(LABEL_WIDTH)}For ${more}, see above, or run: baton status --check`,
   ];
 }
 
+function identityText({ status, shadow }: DaemonStatus, paint: Colorizer): string {
+  const mode = shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : '';
+  return `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${mode}`;
+}
+
+function ignoredFramesText({ dropped }: NodeStatus, paint: Colorizer): string[] {
+  const ignored = foreignFrameCounts(dropped).map((it) => `${formatCount(it.count)} ${it.text}`);
+  if (ignored.length === 0) return [];
+  return [paint.warn(`Poll frames ignored since batond started: ${ignored.join(', ')}. For advice, run: baton doctor`)];
+}
+
 export function statusText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions = {}): string[] {
   const { width = Infinity, height, isVerbose = false, omitsProblems = false } = options;
+  if (height && width) return screenText(daemon, paint, { width, height, isVerbose, omitsProblems });
   const { status } = daemon;
   const problems = diagnose(status);
-  const verdict = problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : [];
-  const lines = [
-    ...verdict,
+  const ignored = ignoredFramesText(status, paint);
+  return [
+    ...(problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : []),
     ...(omitsProblems ? [] : problemsText(problems, paint)),
-    `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
+    identityText(daemon, paint),
     ...daemonText(daemon, paint, isVerbose),
     ...configStatusText(daemon, paint, isVerbose),
+    ...clusterText(daemon, paint, isVerbose),
+    ...keyRotationText(status.keys, status.node, paint),
+    '',
+    ...nicTable(daemon, paint, width),
+    '',
+    ...netTable(daemon, paint),
+    ...(ignored.length > 0 ? ['', ...ignored] : []),
   ];
-  const cluster = clusterText(daemon, paint, isVerbose);
-  lines.push(...cluster, ...keyRotationText(status.keys, status.node, paint));
-  lines.push('', ...nicTable(daemon, paint, width), '', ...netTable(daemon, paint));
-  const ignored = foreignFrameCounts(status.dropped).map((it) => `${formatCount(it.count)} ${it.text}`);
-  if (ignored.length > 0)
-    lines.push(
-      '',
-      paint.warn(`Poll frames ignored since batond started: ${ignored.join(', ')}. For advice, run: baton doctor`),
-    );
+}
+
+/** What a terminal does without, in this order, until the text fits. A part that shows anything unusual is kept. */
+const OMISSIONS = ['networks', 'package notes', 'interfaces', 'membership', 'blank lines'] as const;
+type Omission = (typeof OMISSIONS)[number];
+
+function screenText(daemon: DaemonStatus, paint: Colorizer, screen: Required<StatusTextOptions>): string[] {
+  const { width, height, isVerbose, omitsProblems } = screen;
+  const problems = diagnose(daemon.status);
+  const verdict = problems.length === 0 && !daemon.shadow ? verdictText(daemon.status, paint, width) : [];
+  const top = [...verdict, ...(omitsProblems ? [] : problemsText(problems, paint, width))];
+  const textWithout = (omitted: readonly Omission[]): string[] => {
+    const lines = [...top, ...screenBody(daemon, paint, screen, omitted)];
+    return omitted.includes('blank lines') ? lines.filter((line) => line !== '') : lines;
+  };
+  for (let count = 0; count <= (isVerbose ? 0 : OMISSIONS.length); count++) {
+    const lines = textWithout(OMISSIONS.slice(0, count));
+    // The shell's prompt takes one row.
+    if (rowsOnScreen(lines, width) < height) return lines;
+  }
+  // The top scrolls away, so the verdict is repeated at the end.
+  const lines = textWithout(isVerbose ? [] : OMISSIONS.filter((it) => it !== 'blank lines'));
   const reminder = [
     ...verdict.filter((line) => line !== ''),
-    ...(omitsProblems ? [] : problemsReminder(problems, paint)),
+    ...(omitsProblems ? [] : problemsReminder(problems, paint, width)),
   ];
-  // The shell's prompt takes one row. A terminal of unknown size reports 0 rows.
-  if (height && rowsOnScreen(lines, width) >= height && reminder.length > 0) lines.push('', ...reminder);
-  return lines;
+  return reminder.length > 0 ? [...lines, '', ...reminder] : lines;
+}
+
+/** Formats everything below the verdict and the problems. */
+function screenBody(
+  daemon: DaemonStatus,
+  paint: Colorizer,
+  { width, isVerbose }: Required<StatusTextOptions>,
+  omitted: readonly Omission[],
+): string[] {
+  const { status } = daemon;
+  const { membership } = status;
+  const prose = (lines: readonly string[]): string[] => lines.flatMap((line) => wrapProse('', line, width));
+  const tableWidth = isVerbose ? Infinity : width;
+  const showsMembership = membership !== null && !(omitted.includes('membership') && isSettled(status, membership));
+  const showsNics = !(omitted.includes('interfaces') && status.nics.every(isHealthyNic));
+  const showsNets = !(omitted.includes('networks') && status.nets.every(({ switching }) => !switching));
+  const hint = omitted.length > 0 ? paint.dim(' (add --verbose for more details)') : '';
+  const sections = [
+    [
+      ...packageTable(status, paint, tableWidth),
+      ...prose(packageNotes(status, paint, omitted.includes('package notes'))),
+    ],
+    status.peers.length > 0 ? nodeTable(status, paint, tableWidth) : [],
+    prose([
+      `${identityText(daemon, paint)}${hint}`,
+      ...daemonText(daemon, paint, isVerbose),
+      ...configStatusText(daemon, paint, isVerbose),
+      ...(showsMembership ? membershipText(status, membership, paint, isVerbose) : []),
+      ...keyRotationText(status.keys, status.node, paint),
+    ]),
+    showsNics ? nicTable(daemon, paint, width) : [],
+    showsNets ? netTable(daemon, paint) : [],
+    prose(ignoredFramesText(status, paint)),
+  ];
+  return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+}
+
+function isHealthyNic({ health, reason, locked, ready, targets }: NicStatus): boolean {
+  const isPlainlyUp = health === 'up' && reason === undefined;
+  return isPlainlyUp && !locked && ready?.ok !== false && Object.values(targets).every(({ answers }) => answers);
+}
+
+function isSettled({ gate, node, packages }: NodeStatus, membership: MembershipStatus): boolean {
+  const { coordinator, quorum, leaseLeftMs, arbiter, fences, previousVoters } = membership;
+  const isBlocked = gate === 'closed' && packages.some((pkg) => pkg.node === node && pkg.addresses.length > 0);
+  const isChanging = fences.length > 0 || previousVoters !== undefined;
+  const hasLease = coordinator !== null && quorum && leaseLeftMs !== null;
+  return hasLease && arbiter?.reachable !== false && !isBlocked && !isChanging;
 }

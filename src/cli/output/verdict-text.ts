@@ -5,18 +5,19 @@ import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { servicesSummary, serviceStates } from '../../render/alarm/service-state.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { abbreviateList } from '../../render/text/words.js';
+import { wrapProse } from '../../render/text/wrap.js';
 import { LABEL_WIDTH } from './problem-text.js';
 
 /** Says what is served and by whom, whether clients are answered, and which standby is ready. */
-export function verdictText(status: NodeStatus, paint: Colorizer): string[] {
+export function verdictText(status: NodeStatus, paint: Colorizer, width = Infinity): string[] {
   const services = serviceStates(status);
   // A disabled package is no problem, but it is not being served either.
   const isServed = services.every(({ state }) => state === 'up');
   const label = isServed ? paint.good('HEALTHY'.padEnd(LABEL_WIDTH)) : paint.warn('NOTICE'.padEnd(LABEL_WIDTH));
   const details = [clientsText(status), [...standbyNodesText(status), ...standbyNicsText(status)].join(' ')];
   return [
-    `${label}${servicesSummary(services) || `Every network of ${status.node} is up.`}`,
-    ...details.filter((line) => line !== '').map((line) => `${' '.repeat(LABEL_WIDTH)}${line}`),
+    ...wrapProse(label, servicesSummary(services) || `Every network of ${status.node} is up.`, width),
+    ...details.filter((line) => line !== '').flatMap((line) => wrapProse(' '.repeat(LABEL_WIDTH), line, width)),
     '',
   ];
 }

@@ -22,7 +22,7 @@ import { unverifiedNotes } from '../diagnosis/package-findings.js';
 import { failedCheck } from '../diagnosis/tolerated-findings.js';
 import { standbyFindings } from '../diagnosis/standby-findings.js';
 import { providerAddressText } from './provider-text.js';
-import { formatTable } from './table.js';
+import { fitsWidth, formatTable } from './table.js';
 import { pluralize, formatTimeSpan } from './words.js';
 
 /** The state of a node as `baton status` shows it. */
@@ -47,11 +47,11 @@ export function clusterText({ status }: DaemonStatus, paint: Colorizer, isVerbos
   const lines: string[] = [];
   if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint, isVerbose));
   if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
-  if (status.packages.length > 0) lines.push('', ...packageTable(status, paint));
+  if (status.packages.length > 0) lines.push('', ...packageTable(status, paint), ...packageNotes(status, paint));
   return lines;
 }
 
-function membershipText(
+export function membershipText(
   { gate, node, packages }: NodeStatus,
   membership: MembershipStatus,
   paint: Colorizer,
@@ -157,7 +157,8 @@ function roleText(role: NodeStatus['roles'][string] | undefined, state: ShownNod
   return lacksLease ? 'no lease' : 'active';
 }
 
-function nodeTable(status: NodeStatus, paint: Colorizer): string[] {
+/** If the table would be wider than `width`, it only counts the heartbeat paths that work. */
+export function nodeTable(status: NodeStatus, paint: Colorizer, width = Infinity): string[] {
   const columns = [
     { title: 'NODE' },
     { title: 'STATE' },
@@ -166,22 +167,35 @@ function nodeTable(status: NodeStatus, paint: Colorizer): string[] {
     { title: 'HEARTBEAT PATHS' },
   ];
   const lacksLease = status.membership?.leaseLeftMs === null && status.gate !== 'open' && !status.maintenance;
-  const rows = Object.entries(nodeStates(status)).map(([name, state]) => {
-    const peer = status.peers.find(({ node }) => node === name);
-    const marks = status.membership?.coordinator === name ? paint.dim(' (coordinator)') : '';
-    const stateText = peer?.health === 'unheard' ? paint.warn('unknown') : paintState(state, paint);
-    return [
-      name === status.node ? paint.bold(name) : name,
-      `${stateText}${marks}`,
-      peer === undefined || peer.health === 'unheard' ? '' : formatTimeSpan(status.now - peer.since),
-      roleText(status.roles[name], state, name === status.node && lacksLease),
-      status.paths
-        .filter((path) => path.peer === name)
-        .map((path) => pathText(path, paint))
-        .join(', '),
-    ];
-  });
-  return formatTable(columns, rows, paint.dim);
+  const rows = (pathsText: typeof listPaths): string[][] =>
+    Object.entries(nodeStates(status)).map(([name, state]) => {
+      const peer = status.peers.find(({ node }) => node === name);
+      const marks = status.membership?.coordinator === name ? paint.dim(' (coordinator)') : '';
+      const stateText = peer?.health === 'unheard' ? paint.warn('unknown') : paintState(state, paint);
+      return [
+        name === status.node ? paint.bold(name) : name,
+        `${stateText}${marks}`,
+        peer === undefined || peer.health === 'unheard' ? '' : formatTimeSpan(status.now - peer.since),
+        roleText(status.roles[name], state, name === status.node && lacksLease),
+        pathsText(
+          status.paths.filter((path) => path.peer === name),
+          paint,
+        ),
+      ];
+    });
+  const full = formatTable(columns, rows(listPaths), paint.dim);
+  return fitsWidth(full, width) ? full : formatTable(columns, rows(countPaths), paint.dim);
+}
+
+function listPaths(paths: readonly HeartbeatPathStatus[], paint: Colorizer): string {
+  return paths.map((path) => pathText(path, paint)).join(', ');
+}
+
+function countPaths(paths: readonly HeartbeatPathStatus[], paint: Colorizer): string {
+  const others = paths.filter(({ state, rerouted }) => state !== 'up' || rerouted);
+  const working = paths.length - others.length;
+  const count = working > 0 ? [`${working} ${paint.good('up')}`] : [];
+  return [...others.map((path) => pathText(path, paint)), ...count].join(', ');
 }
 
 function pathText({ net, kind, state, rerouted }: HeartbeatPathStatus, paint: Colorizer): string {
@@ -221,7 +235,8 @@ function failingCheckNotes(status: NodeStatus): string[] {
   });
 }
 
-function packageTable(status: NodeStatus, paint: Colorizer): string[] {
+/** If the table would be wider than `width`, it lists fewer virtual IPs of each package, and counts the others. */
+export function packageTable(status: NodeStatus, paint: Colorizer, width = Infinity): string[] {
   const { packages } = status;
   const services = serviceStates(status);
   const columns = [
@@ -231,27 +246,53 @@ function packageTable(status: NodeStatus, paint: Colorizer): string[] {
     { title: 'NODE' },
     { title: 'VIRTUAL IPS' },
   ];
-  const rows = packages.map((pkg, i) => [
-    pkg.name,
-    paintPackage(pkg, services[i]!, paint),
-    stateAge(pkg, services[i]!, status) ?? '',
-    pkg.node ?? paint.dim('-'),
-    services[i]!.addresses.join(' '),
-  ]);
-  const here = packages.flatMap(({ name, programs = [] }) =>
+  const rows = (shown: number): string[][] =>
+    packages.map((pkg, i) => [
+      pkg.name,
+      paintPackage(pkg, services[i]!, paint),
+      stateAge(pkg, services[i]!, status) ?? '',
+      pkg.node ?? paint.dim('-'),
+      firstAddressesText(services[i]!.addresses, shown),
+    ]);
+  for (let shown = Math.max(...services.map(({ addresses }) => addresses.length)); ; shown--) {
+    const lines = formatTable(columns, rows(shown), paint.dim);
+    if (shown <= 1 || fitsWidth(lines, width)) return lines;
+  }
+}
+
+function firstAddressesText(addresses: readonly string[], shown: number): string {
+  const more = addresses.length > shown ? [`+${addresses.length - shown}`] : [];
+  return [...addresses.slice(0, shown), ...more].join(' ');
+}
+
+/** Returns whether the package's programs, ports and priorities show nothing that needs attention. */
+function isRoutine({ programs = [], ports = [], priorities = {}, failback }: PackageStatus): boolean {
+  return (
+    programs.every(({ state, restarts }) => (state === 'running' || state === 'halted') && restarts === 0) &&
+    ports.every(({ state }) => state === 'serving' || state === 'idle' || state === 'unknown') &&
+    Object.values(priorities).every(({ failing }) => failing.length === 0) &&
+    failback === undefined
+  );
+}
+
+/** Returns the lines that follow the package table. */
+export function packageNotes(status: NodeStatus, paint: Colorizer, omitsRoutine = false): string[] {
+  const { packages } = status;
+  const detailed = omitsRoutine ? packages.filter((pkg) => !isRoutine(pkg)) : packages;
+  const here = detailed.flatMap(({ name, programs = [] }) =>
     programs.some(({ state }) => state !== 'halted')
       ? `programs of ${name} on this node: ${programsText(programs, paint)}`
       : [],
   );
   return [
-    ...formatTable(columns, rows, paint.dim),
     ...here,
     ...failingCheckNotes(status).map((text) => paint.warn(text)),
-    ...portNotes(packages),
+    ...portNotes(detailed),
     ...drainNotes(packages),
-    ...priorityNotes(packages),
-    ...moveFallbackNotes(packages),
-    ...unverifiedNotes(status).map((text) => paint.dim(text)),
+    ...priorityNotes(detailed),
+    ...(omitsRoutine
+      ? []
+      : [...moveFallbackNotes(packages), ...unverifiedNotes(status).map((text) => paint.dim(text))]),
   ];
 }
 

@@ -11,6 +11,10 @@ export function visibleWidth(text: string): number {
   return [...text.replace(INVISIBLE, '')].length;
 }
 
+export function fitsWidth(lines: readonly string[], width: number): boolean {
+  return lines.every((line) => visibleWidth(line) <= width);
+}
+
 function pad(text: string, width: number, align: 'left' | 'right'): string {
   const space = ' '.repeat(Math.max(0, width - visibleWidth(text)));
   return align === 'right' ? space + text : text + space;

@@ -17,3 +17,14 @@ export function wrapItems(items: readonly string[], width = LINE_WIDTH): string[
 export function wrapWords(text: string, width = LINE_WIDTH): string[] {
   return wrapItems(text.split(' '), width);
 }
+
+/** Matches a word, or a command, which must stay on one line so that it can be copied. */
+const WORD_OR_COMMAND = /(?<=\b[Rr]un\b[^:`.]{0,40}: )\S.*?(?=\. |$)|\S*`[^`]*`\S*|\S+/g;
+
+/** Wraps a line of prose after its label. Further lines are indented to the label's width. */
+export function wrapProse(label: string, text: string, width: number): string[] {
+  if (visibleWidth(label + text) <= width) return [label + text];
+  const indent = ' '.repeat(visibleWidth(label));
+  const lines = wrapItems(text.match(WORD_OR_COMMAND) ?? [], width - indent.length);
+  return lines.map((line, i) => `${i === 0 ? label : indent}${line}`);
+}
