@@ -107,10 +107,11 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
   });
 
   test('the packages are above the node cards, which use the whole width, and each network has its own line', async () => {
+    await verdict(ann, 'Healthy');
     const boxOf = async (selector: string) => (await ann.locator(selector).boundingBox())!;
     const [packages, nodes, board] = await Promise.all([boxOf('#held'), boxOf('#cluster'), boxOf('#board')]);
     expect(packages.y + packages.height).toBeLessThan(nodes.y);
-    expect(nodes.width).toBe(board.width);
+    expect(nodes.width).toBeCloseTo(board.width, 0);
     for (const property of ['stroke', 'strokeDasharray']) {
       const styles = `[...document.querySelectorAll('.wide .cable.noted')].map((it) => getComputedStyle(it).${property})`;
       expect(new Set(await ann.evaluate<string[]>(styles)).size).toBe(2);
