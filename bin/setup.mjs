@@ -8,7 +8,7 @@
  *   node bin/setup.mjs --kernel-tests  also the Debian packages that `npm run test:kernel` needs
  *   node bin/setup.mjs --release-tests also those that `npm run test:release` needs
  *   node bin/setup.mjs --build         only compile, even if the output is up to date
- *   node bin/setup.mjs --types         also the client's type declarations, which only packaging needs
+ *   node bin/setup.mjs --types         also the client's type declarations and JSON Schemas, which only packaging needs
  *   node bin/setup.mjs --install       only the native addons and V8's code cache; npm runs this on installation
  *   node bin/setup.mjs --prepare       everything that belongs in the npm package; npm runs this before it packs
  *
@@ -35,6 +35,7 @@ import { installDebianPackages } from './apt.mjs';
 import { bundle, precompile } from './bundle.mjs';
 import { isNpmClone, recordCommit } from './commit.mjs';
 import { writeDeclarations } from './declarations.mjs';
+import { writeSchemas } from './schemas.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const forReleaseTests = process.argv.includes('--release-tests');
@@ -500,4 +501,5 @@ const compiled = !addonsOnly && (await compile());
 if (!addonsOnly && existsSync(from('tsconfig.json'))) recordCommit(root, linked || compiled);
 const withTypes = (forPackage || process.argv.includes('--types')) && existsSync(from('node_modules/typescript'));
 if (withTypes) await writeDeclarations(root, from('dist'));
+if (withTypes) await writeSchemas(root, from('dist'));
 if (installed || linked || compiled) say(`Finished in ${((Date.now() - startedAt) / 1000).toFixed(1)} s.`);

@@ -103,9 +103,10 @@ describe('layers', () => {
     );
   });
 
-  test('imports between layers run in one direction, except between core and config', () => {
+  test('imports between layers run in one direction, except between core and config, and for the status document', () => {
     const wrong = wrongImports(product.filter(isLayered), (path, module) => {
       if (!isLayered(module) || (layerOf(path) === 'config' && layerOf(module) === 'core')) return false;
+      if (/^src\/client\/(?:baton|index)\.ts$/.test(path) && module === 'src/render/status-document.ts') return false;
       return LAYERS.indexOf(layerOf(module)) < LAYERS.indexOf(layerOf(path));
     });
     expect(wrong).toEqual([]);

@@ -23,6 +23,7 @@ const OPTIONS = {
   keep: { type: 'boolean' },
   force: { type: 'boolean' },
   'end-drain': { type: 'boolean' },
+  safe: { type: 'boolean' },
   'keep-packages': { type: 'boolean' },
   'dry-run': { type: 'boolean' },
 } as const;
@@ -164,6 +165,8 @@ function readField(
       return values.for === undefined ? undefined : duration.parse(values.for);
     case 'force':
       return values.force;
+    case 'safe':
+      return values.safe;
     case 'endDrain':
       return values['end-drain'];
     case 'dryRun':

@@ -66,6 +66,9 @@ export function suggestCommands(typed: readonly string[], known: readonly string
   if (words.includes('version')) return ['--version'];
   if (words.includes('help')) return [[...words.filter((word) => word !== 'help'), '--help'].join(' ')];
 
+  // Whoever types only `stop` usually means this node, and `cluster stop` would stop all of them.
+  if (words.length === 1 && words[0] === 'stop') return ['node halt NODE', 'package halt PACKAGE', 'cluster halt'];
+
   const subject = Object.keys(READING_COMMANDS).find((word) => words.includes(word));
   const reading = subject === undefined ? [] : READING_COMMANDS[subject]!;
   if (words.includes('status')) return reading;

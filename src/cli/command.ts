@@ -7,6 +7,7 @@ import { Control, isOnlyTieBreaker, NoDaemon, NotRunning, Refused } from '../cli
 import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { KeyError } from '../config/key.js';
 import { ClusterFileError } from '../config/problem.js';
+import type { RefusalCode } from '../core/request.js';
 import { DEFAULT_PATHS } from '../host/default-paths.js';
 import { StartupError } from '../host/startup-error.js';
 import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
@@ -24,6 +25,8 @@ export class CommandFailure extends Error {
   constructor(
     message: string,
     readonly exitCode: number = EXIT.refused,
+    /** The code of the daemon's refusal, if that is the reason. */
+    readonly code?: RefusalCode,
   ) {
     super(message);
   }
@@ -153,7 +156,8 @@ export abstract class BatonCommand extends Command {
     const known = exitCodeForError(error);
     if (known === null) return super.catch(error);
     const message = formatErrorMessage(error, this.id ?? 'help');
-    if (this.jsonEnabled()) this.logJson({ error: { message, exitCode: known } });
+    const hasCode = error instanceof CommandFailure || error instanceof Refused || error instanceof NoDaemon;
+    if (this.jsonEnabled()) this.logJson({ error: { message, exitCode: known, ...(hasCode && { code: error.code }) } });
     for (const line of escapeQuotedArguments(message, this.argv).split('\n')) this.logToStderr(`baton: ${line}`);
     this.exit(known);
   }

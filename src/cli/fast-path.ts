@@ -11,7 +11,7 @@ import { exitWhenStdoutCloses } from './interruption.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { helpText } from './output/help-text.js';
 import { repeatPathFlags } from './output/path-flags.js';
-import { buildStatusDocument } from './output/status-document.js';
+import { buildStatusDocument } from '../render/status-document.js';
 import { statusText } from './output/status-text.js';
 import { printLines, terminalSize } from './terminal.js';
 

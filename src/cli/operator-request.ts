@@ -40,6 +40,7 @@ export async function sendOperatorRequest(
 
 /** Returns the result of a request, or throws `CommandFailure` with the daemon's reason if the request was refused. */
 export function throwIfRefused(answer: OperatorAnswer): OperatorResult {
-  if (!answer.ok) throw new CommandFailure(answer.text, answer.why === 'no-quorum' ? EXIT.noQuorum : EXIT.refused);
+  if (!answer.ok)
+    throw new CommandFailure(answer.text, answer.why === 'no-quorum' ? EXIT.noQuorum : EXIT.refused, answer.code);
   return answer.data === undefined ? { text: answer.text } : { text: answer.text, data: answer.data };
 }

@@ -9,6 +9,7 @@ import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.
 import { NoDaemon, Refused, Unresponsive, type Control } from './control.js';
 import type { DaemonStatus, JournalLine } from './document.js';
 import { MoveWatch, type MoveListener } from './move-watch.js';
+import type { StatusDocument } from '../render/status-document.js';
 
 export interface BatonOptions {
   /**
@@ -39,6 +40,13 @@ export class Baton {
     return this.#requestWithRetry((control) => control.status());
   }
 
+  /** Returns the document of `baton status --json`, which says whether clients are served, and what is wrong. */
+  async statusDocument(): Promise<StatusDocument> {
+    // The diagnosis is many times larger than the client, so only a program that asks for it loads it.
+    const { buildStatusDocument } = await import('../render/status-document.js');
+    return buildStatusDocument(await this.status(), Date.now());
+  }
+
   /**
    * Sends an operator command. It is never sent twice, so if `NoDaemon` is thrown after sending, it is unknown whether
    * the command was executed.
@@ -56,7 +64,7 @@ export class Baton {
     // Never resend a `failed` report, because a duplicate could be attributed to the program that replaced the failed
     // one.
     const answer = await (state === 'failed' ? this.#requestOnce(send) : this.#requestWithRetry(send));
-    if (!answer.ok) throw new Refused(answer.text);
+    if (!answer.ok) throw new Refused(answer.text, answer.code);
   }
 
   /**
@@ -172,5 +180,7 @@ async function lastLines(control: Control, last: number): Promise<JournalLine[]>
  */
 function assertValidTimeout(name: string, ms: number | undefined): void {
   if (ms !== undefined && !(ms >= 1 && ms < 2 ** 31))
-    throw new RangeError(`${name} must be between 1 and ${2 ** 31 - 1} milliseconds, but is ${ms}`);
+    throw Object.assign(new RangeError(`${name} must be between 1 and ${2 ** 31 - 1} milliseconds, but is ${ms}`), {
+      code: 'invalid-request',
+    });
 }

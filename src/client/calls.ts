@@ -35,6 +35,7 @@ export interface Calls {
 
 export class CallTimedOut extends Error {
   override readonly name = 'CallTimedOut';
+  readonly code = 'timeout';
 }
 
 const RETRY_DELAY_MS = 25;

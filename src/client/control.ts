@@ -5,8 +5,9 @@ import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OperatorAnswer, OperatorRequest } from '../core/request.js';
+import { knownRefusalCode, type OperatorAnswer, type OperatorRequest } from '../core/request.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
+import { NoDaemon, NotRunning, Refused, Unresponsive } from './errors.js';
 import { LineSplitter } from './lines.js';
 import type { LinkHistory, LinkHistoryQuery } from './link-history.js';
 import {
@@ -20,36 +21,21 @@ import {
 } from './protocol.js';
 import { isReleasedVersion, isUnknownField, isUnknownRequest, upgradeEvent, upgradeStatus } from './released-status.js';
 
-/** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
-export class NoDaemon extends Error {
-  override readonly name = 'NoDaemon';
-}
+export { NoDaemon, NotRunning, Refused, Unresponsive, type NoDaemonCode } from './errors.js';
 
-/** Thrown if batond has to be started. `problem` is the message without that advice. */
-export class NotRunning extends NoDaemon {
-  readonly problem: string;
-
-  constructor(problem: string) {
-    super(`${problem}\nTo start batond, run: systemctl start batond`);
-    this.problem = problem;
-  }
-}
-
-/** Thrown if a daemon is listening but does not answer in time. */
-export class Unresponsive extends NoDaemon {}
-
-/** Thrown if the daemon rejects the request or cannot execute it. */
-export class Refused extends Error {
-  override readonly name = 'Refused';
-}
+type ErrorAnswer = Extract<ControlAnswer, { error: string }>;
 
 /** After an upgrade of the files, a request can be newer than the batond that is still running. */
-function refusalOf(message: string): Refused {
-  const refusal = new Refused(message);
-  if (isUnknownField(refusal) || isUnknownRequest(refusal))
-    refusal.message +=
-      '\nbatond may still run an older version than this command. To upgrade it, run: systemctl restart batond';
-  return refusal;
+function refusalOf(answer: ErrorAnswer): Refused {
+  const refusal = new Refused(answer.error, knownRefusalCode(answer));
+  if (!isUnknownField(refusal) && !isUnknownRequest(refusal)) return refusal;
+  const advice =
+    'batond may still run an older version than this command. To upgrade it, run: systemctl restart batond';
+  return new Refused(`${answer.error}\n${advice}`, answer.code === undefined ? 'too-old' : refusal.code);
+}
+
+function withKnownCode(answer: OperatorAnswer): OperatorAnswer {
+  return answer.ok ? answer : { ...answer, code: knownRefusalCode(answer) };
 }
 
 type Sanitizer = <T>(answer: T) => T;
@@ -78,7 +64,7 @@ export class Control {
   readonly #sanitize: Sanitizer;
   #nextId = 1;
   /** The reason that batond gave for refusing this connection. It arrives as an error with the ID 0. */
-  #refusal: string | undefined;
+  #refusal: NoDaemon | undefined;
 
   private constructor(socket: Socket, sanitize: Sanitizer) {
     this.#socket = socket;
@@ -87,7 +73,7 @@ export class Control {
     socket.setEncoding('utf8').on('data', (piece: string) => {
       for (const line of lines.add(piece)) {
         const answer = JSON.parse(line) as ControlAnswer;
-        if (answer.id === 0 && 'error' in answer) this.#refusal = answer.error;
+        if (answer.id === 0 && 'error' in answer) this.#refusal = new NoDaemon(answer.error, knownRefusalCode(answer));
         this.#waiting.get(answer.id)?.(answer);
       }
     });
@@ -110,6 +96,7 @@ export class Control {
       if (uid !== 0 && uid !== process.getuid?.())
         throw new NoDaemon(
           `the control socket ${path} is not trusted, because it belongs to user ${uid} instead of root`,
+          'untrusted-socket',
         );
     } catch (error) {
       if (error instanceof NoDaemon) throw error;
@@ -143,7 +130,10 @@ export class Control {
       if (isUnknownField(error) && (spanMs ?? stepMs) !== undefined)
         return this.#singleRequest({ ask: 'link-history', ...path });
       if (!isUnknownRequest(error)) throw error;
-      throw new Refused('this batond is an older version, which keeps no history of links; restart it to upgrade it');
+      throw new Refused(
+        'this batond is an older version, which keeps no history of links; restart it to upgrade it',
+        'too-old',
+      );
     });
     if (!('linkHistory' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return this.#sanitize(answer.linkHistory);
@@ -156,7 +146,7 @@ export class Control {
       !LOCAL_REQUESTS.includes(request.ask),
     );
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return answer.operator;
+    return withKnownCode(answer.operator);
   }
 
   /** Adds an entry to this node's event log. */
@@ -171,11 +161,12 @@ export class Control {
         error.code === 'ENOENT'
           ? 'this batond cannot change its configuration while it runs, because it is in shadow mode or is an older version; restart it instead'
           : 'only root may plan or apply a configuration, because it contains commands that run as root',
+        error.code === 'ENOENT' ? 'wrong-state' : 'permission-denied',
       );
     });
     const answer = await this.#singleRequest({ ask: 'file', pass, ...order }, true);
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return this.#sanitize(answer.operator);
+    return this.#sanitize(withKnownCode(answer.operator));
   }
 
   /**
@@ -234,9 +225,9 @@ export class Control {
         const answer = queue.shift();
         if (answer === undefined && isSilent) throw new Unresponsive(UNRESPONSIVE_MESSAGE);
         if (answer === undefined) await new Promise<void>((resolve) => (wake = resolve));
-        else if (answer === null && this.#refusal !== undefined) throw new NoDaemon(this.#refusal);
+        else if (answer === null && this.#refusal !== undefined) throw this.#refusal;
         else if (answer === null || 'end' in answer) return;
-        else if ('error' in answer) throw refusalOf(answer.error);
+        else if ('error' in answer) throw refusalOf(answer);
         else yield answer;
       }
     } finally {
@@ -265,8 +256,8 @@ export class Control {
       });
       this.#send({ id, ...request });
     });
-    if (answer === null) throw new NoDaemon(this.#refusal ?? 'batond closed the connection');
-    if ('error' in answer) throw refusalOf(answer.error);
+    if (answer === null) throw this.#refusal ?? new NoDaemon('batond closed the connection', 'connection-closed');
+    if ('error' in answer) throw refusalOf(answer);
     return answer;
   }
 
@@ -298,6 +289,7 @@ function connectFailure(path: string, error: unknown): NoDaemon {
   if (code === 'EACCES' || code === 'EPERM')
     return new NoDaemon(
       `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups. For read-only access, set "readGroup: NAME".`,
+      'permission-denied',
     );
   const problem = `cannot connect to batond: the control socket ${path} ${reasonOf(error)}`;
   if (!isOnlyTieBreaker()) return new NotRunning(problem);

@@ -106,6 +106,7 @@ export class MoveWatch {
       if (!names.includes(this.#name))
         throw new Refused(
           `there is no package ${this.#name}; the configured packages are: ${names.join(', ') || 'none'}`,
+          'unknown-name',
         );
       this.#tracker.handleStatus(status, performance.now());
       await Promise.race([

@@ -3,7 +3,7 @@
  * repeats its request's `id`. `moves`, and `events` with `follow`, stream responses until the client disconnects. Every
  * other request has one response.
  */
-import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../core/request.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice, RefusalCode } from '../core/request.js';
 import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
 import type { LinkHistory, LinkHistoryQuery } from './link-history.js';
 
@@ -60,7 +60,8 @@ export type ControlAnswer =
   | { id: number; move: MoveNotification }
   | { id: number; end: true }
   | { id: number; operator: OperatorAnswer }
-  | { id: number; error: string };
+  /** Versions up to 0.8.0 send no `code`. */
+  | { id: number; error: string; code?: RefusalCode };
 
 /** The longest line that batond accepts from root, in bytes. Other users have a lower limit. */
 export const CONTROL_LINE_MAX_BYTES = 16 * 1024 * 1024;

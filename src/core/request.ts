@@ -80,9 +80,9 @@ export type ClusterRequest =
   | { ask: 'node-run' | 'node-remove'; node: string; dryRun?: boolean }
   /**
    * Here and in the requests that move packages, `force` accepts a destination that is not ready, and `endDrain` resets
-   * the connections that would otherwise be drained.
+   * the connections that would otherwise be drained. `safe` refuses a halt that would leave a package without a node.
    */
-  | { ask: 'node-halt'; node: string; force?: boolean; endDrain?: boolean; dryRun?: boolean }
+  | { ask: 'node-halt'; node: string; safe?: boolean; force?: boolean; endDrain?: boolean; dryRun?: boolean }
   /**
    * With `node-fenced`, the operator confirms that the node is powered off. With `node-unfence`, the fence agents are
    * asked to unfence it.
@@ -100,10 +100,36 @@ export type ClusterRequest =
   /** Moves all packages away from the node that received the request. */
   | { ask: 'surrender'; to?: string; force?: boolean; dryRun?: boolean };
 
-/** The response to an operator request. `no-quorum` means that no node may make a decision at the moment. */
+/** The codes of refusals, which docs/reference/client-api.md explains. A released code keeps its meaning. */
+export const REFUSAL_CODES = [
+  'unknown-name',
+  'locked',
+  'maintenance',
+  'no-destination',
+  'would-stop-service',
+  'wrong-state',
+  'not-configured',
+  'invalid-configuration',
+  'invalid-request',
+  'permission-denied',
+  'too-old',
+  'busy',
+  'no-quorum',
+  'timeout',
+  'failed',
+  'other',
+] as const;
+export type RefusalCode = (typeof REFUSAL_CODES)[number];
+
+/** Returns the code of a refusal from another process, which has none if it is older, and may have a new one if it is newer. */
+export function knownRefusalCode({ code, why }: { code?: unknown; why?: unknown }): RefusalCode {
+  return REFUSAL_CODES.find((known) => known === (code ?? why)) ?? 'other';
+}
+
+/** The response to an operator request. `why` repeats the code `no-quorum` for programs that predate the codes. */
 export type OperatorAnswer =
   | { ok: true; text: string; data?: unknown }
-  | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };
+  | { ok: false; code: RefusalCode; text: string; why?: 'no-quorum'; data?: unknown };
 
 /**
  * The kinds of move that wait until subscribed programs are ready: operator commands, an automatic failback, and a

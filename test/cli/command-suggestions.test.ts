@@ -33,6 +33,7 @@ test.each([
   ['config validate', ['check']],
   ['halt node beta', ['node halt']],
   ['drain beta', ['node drain']],
+  ['stop', ['node halt NODE', 'package halt PACKAGE', 'cluster halt']],
   ['frobnicate', []],
 ])('"baton %s" suggests %j', (typed, suggestions) => {
   expect(suggestCommands(typed.split(' '), KNOWN)).toEqual(suggestions);

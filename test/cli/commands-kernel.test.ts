@@ -12,7 +12,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FaultImpactPrediction } from '../../src/simulation/what-if/prediction.js';
-import type { StatusDocument } from '../../src/cli/output/status-document.js';
+import type { StatusDocument } from '../../src/render/status-document.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { addNamespace, deleteNamespace } from '../kit/namespace.js';

@@ -4,7 +4,7 @@ import { CATALOG } from '../../src/render/alarm/catalog.js';
 import { diagnoseCluster } from '../../src/cli/doctor/cluster-problems.js';
 import { healthyEvidence } from './healthy-host.js';
 import { noColors } from '../../src/render/text/colors.js';
-import { buildStatusDocument } from '../../src/cli/output/status-document.js';
+import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../src/client/document.js';
 import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';

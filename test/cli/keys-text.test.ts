@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { keyRotationText, keyRotationPhase, type KeyRotationPhase } from '../../src/cli/output/keys-text.js';
+import { keyRotationText } from '../../src/cli/output/keys-text.js';
+import { keyRotationPhase, type KeyRotationPhase } from '../../src/render/key-rotation.js';
 import { colorizerFor } from '../../src/render/text/colors.js';
 import type { ClusterKeysStatus } from '../../src/core/status.js';
 

@@ -1,7 +1,7 @@
 /** Checks how the status, `baton why` and the metrics show a drain, and a package whose moves are not relayed. */
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/config/cluster.js';
-import { buildStatusDocument } from '../../src/cli/output/status-document.js';
+import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../src/client/document.js';
 import { PACKAGE_METRICS } from '../../src/companion/metrics/package-metrics.js';

@@ -43,3 +43,36 @@ test('an unknown command in a terminal asks nothing, and runs nothing', () => {
   expect(stdout).not.toContain('halt');
   expect(status).toBe(2);
 }, 60_000);
+
+test.each(['import', 'why', 'package move'])(
+  '"%s" neither takes several piped lines as its argument nor repeats them',
+  (words) => {
+    const env = { ...process.env, BATON_RUN_DIR: directoryForTest('piped') };
+    const input = 'authentication {\n  auth_pass secret\n}\n';
+    const run = spawnSync('sh', ['-c', `cat | ${process.execPath} bin/baton.js ${words}`], {
+      encoding: 'utf8',
+      env,
+      input,
+    });
+    expect(run.stderr).toContain('standard input has several lines');
+    expect(run.stdout + run.stderr).not.toContain('secret');
+    expect(run.status).toBe(2);
+  },
+  60_000,
+);
+
+test.each([
+  ['cluster stop', true],
+  ['cluster stop --yes', false],
+  ['cluster halt', false],
+])(
+  'on a terminal, "%s" warns and waits: %s',
+  (words, waits) => {
+    const env = { ...process.env, BATON_RUN_DIR: directoryForTest('stop') };
+    const args = ['-qec', `${process.execPath} bin/baton.js ${words}`, '/dev/null'];
+    const { stdout } = spawnSync('script', args, { encoding: 'utf8', env });
+    expect(stdout.includes('baton node halt')).toBe(waits);
+    expect(stdout, 'the request is sent in the end').toContain('batond');
+  },
+  60_000,
+);

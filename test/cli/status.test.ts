@@ -7,7 +7,7 @@ import { linksText } from '../../src/render/text/links-text.js';
 import { connectivityMatrixText } from '../../src/render/text/matrix-text.js';
 import { ansiColors, colorizerFor, noColors } from '../../src/render/text/colors.js';
 import { problemTexts } from '../../src/render/diagnosis/diagnose.js';
-import { buildStatusDocument } from '../../src/cli/output/status-document.js';
+import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { formatTable, visibleWidth } from '../../src/render/text/table.js';
 import { formatCount, formatTimeSpan } from '../../src/render/text/words.js';

@@ -97,7 +97,9 @@ describe('control socket', () => {
 
   it('the client receives the reason why a request was refused', async () => {
     const control = await Control.connect(runDir);
-    await expect(control.ask({ ask: 'poll-now', net: 'nowhere' })).rejects.toThrow(new Refused('no such net'));
+    await expect(control.ask({ ask: 'poll-now', net: 'nowhere' })).rejects.toThrow(
+      new Refused('no such net', 'failed'),
+    );
     control.close();
   });
 
@@ -151,7 +153,7 @@ describe('control socket', () => {
       socket.on('data', (data) => resolve(String(data)));
       socket.write('\x00\xff{"\n');
     });
-    expect(JSON.parse(answer)).toEqual({ id: 0, error: 'not JSON' });
+    expect(JSON.parse(answer)).toEqual({ id: 0, error: 'not JSON', code: 'invalid-request' });
     socket.destroy();
     const control = await Control.connect(runDir);
     expect(await control.status()).toEqual(status);

@@ -5,7 +5,7 @@ import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { StatusDocument } from '../../src/cli/output/status-document.js';
+import type { StatusDocument } from '../../src/render/status-document.js';
 import { Control } from '../../src/client/control.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';

@@ -14,7 +14,7 @@ import { linksText } from '../../render/text/links-text.js';
 import { connectivityMatrixText } from '../../render/text/matrix-text.js';
 import { parseSinceFlag } from '../since-flag.js';
 import { linkHistoryText, lossEpisodeText, worstPathsFirst } from '../output/link-history-text.js';
-import { nicsToJson, type NicJson } from '../output/status-document.js';
+import { nicsToJson, type NicJson } from '../../render/status-document.js';
 import { colorizerFor, type Colorizer } from '../../render/text/colors.js';
 
 interface LinksJson {

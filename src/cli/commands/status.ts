@@ -7,7 +7,7 @@ import { exitWhenStdoutCloses } from '../interruption.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { checkText } from '../output/problem-text.js';
-import { buildStatusDocument, type StatusDocument } from '../output/status-document.js';
+import { buildStatusDocument, type StatusDocument } from '../../render/status-document.js';
 import { statusText } from '../output/status-text.js';
 import { redrawScreen, terminalSize } from '../terminal.js';
 

@@ -8,7 +8,7 @@ import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
 import { nicDetailText, peerNicDetailText, portDetailText } from '../../render/text/links-text.js';
-import { isoTimeConverter } from '../output/status-document.js';
+import { isoTimeConverter } from '../../render/status-document.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 import {

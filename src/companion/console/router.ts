@@ -3,6 +3,7 @@
  * browser does not add that header by itself, so cross-site requests and DNS rebinding can obtain only the empty page.
  */
 import { measureConnectivity } from '../../render/text/full-polling.js';
+import { buildStatusDocument } from '../../render/status-document.js';
 import { NoDaemon } from '../../client/control.js';
 import type { CompanionContext } from '../service.js';
 import type { Metrics } from '../metrics/metrics.js';
@@ -34,6 +35,7 @@ import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from '
 /** The routes that need a token, and the lowest access level that may use each. */
 export const ROUTES = {
   'GET /metrics': 'watch',
+  'GET /status': 'watch',
   'POST /live': 'watch',
   'POST /past': 'watch',
   'POST /cause': 'watch',
@@ -106,6 +108,11 @@ export class ConsoleRouter {
     }
     const text = await exchange.admit();
     if (route === 'GET /metrics') return send(this.#metrics.contentType, await this.#metrics.text());
+    if (route === 'GET /status') {
+      // The poller's copy outlives a daemon that has stopped answering, so it could report a verdict that no longer holds.
+      const document = buildStatusDocument(await this.#context.control.status(), Date.now());
+      return send('application/json', JSON.stringify(document));
+    }
     const body = parseJsonBody(text);
     if (route === 'POST /live') return this.#addViewer(body, hasControl && right === 'steer', exchange);
     const reply = await this.#reply(route, body, { role: TOKEN_ROLES[right], address }, closed);
@@ -128,7 +135,7 @@ export class ConsoleRouter {
   }
 
   async #reply(
-    route: Exclude<Route, 'GET /metrics' | 'POST /live'>,
+    route: Exclude<Route, 'GET /metrics' | 'GET /status' | 'POST /live'>,
     body: RequestBody,
     requester: Requester,
     disconnected: AbortSignal,

@@ -7,6 +7,7 @@ export type SeenPlacements = Record<string, { node: string; epoch: string }>;
 
 export interface Arrival {
   from: string;
+  cause: string;
   reason: string;
   isFailover: boolean;
 }
@@ -21,5 +22,10 @@ export function findArrival({ name, node, reasons = [] }: PackageStatus, seen: S
   const isNewestDecision = move === reasons[0];
   const lastRanElsewhere = seen[name] !== undefined && seen[name].node !== node;
   if (!isNewestDecision && !lastRanElsewhere) return null;
-  return { from: move.from, reason: move.text, isFailover: causeTraits(move.cause).kind === 'failure' };
+  return {
+    from: move.from,
+    cause: move.cause,
+    reason: move.text,
+    isFailover: causeTraits(move.cause).kind === 'failure',
+  };
 }

@@ -170,6 +170,7 @@ function describePackageStart(
   if (!arrival.isFailover) return { event: 'package-moved', ...withReason(`${name} moved ${way}`, arrival.reason) };
   return {
     event: 'package-failed-over',
+    failovers: [{ package: name, from: arrival.from, to: node, cause: arrival.cause }],
     ...withReason(`${name} failed over ${way}`, arrival.reason),
     action: `For details, run \`baton why ${name}\`.`,
   };

@@ -1,11 +1,12 @@
 /** Defines an incident, which is a group of related problems. It is stored in notify.json, with wall clock times. */
+import type { Failover } from '../../client/notification.js';
 import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';
 import type { Condition } from './conditions.js';
 import type { Report } from './tracker.js';
 
 /** A failure without duration, such as a failover. */
-export type Occurrence = Omit<Condition, 'over' | 'since'>;
+export type Occurrence = Omit<Condition, 'over' | 'since'> & { failover?: Failover };
 
 export interface IncidentMember extends Occurrence {
   over?: string;

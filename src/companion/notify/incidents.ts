@@ -432,5 +432,7 @@ export class Incidents {
 function namesOf({ members, report }: Incident, lead = members[report!.lead]): Omit<NotificationContent, 'text'> {
   const events = [...new Set(Object.values(members).map(({ event }) => event))];
   const packages = Object.values(members).flatMap((it) => (it.event === 'package-down' ? it.package! : []));
-  return { event: lead?.event ?? report!.event!, events, node: lead?.node, package: lead?.package, packages };
+  const failovers = Object.values(members).flatMap(({ failover }) => failover ?? []);
+  const about = { node: lead?.node, package: lead?.package, packages, ...(failovers.length > 0 && { failovers }) };
+  return { event: lead?.event ?? report!.event!, events, ...about };
 }

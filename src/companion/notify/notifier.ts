@@ -225,6 +225,7 @@ export class Notifier {
         event: 'package-failed-over',
         severity: 'warning',
         isShared: true,
+        failover: { package: name, from: arrival.from, to: node, cause: arrival.cause },
         node: arrival.from,
         package: name,
         subject: `${name} failed over to ${node}`,

@@ -162,7 +162,7 @@ function answerPollNow(context: HealthContext, id: number, name: string | undefi
   const known = env.self.nets.map(({ net }) => net);
   if (name !== undefined && !known.includes(name)) {
     const text = `this node has no network named ${name}. Its networks are: ${known.join(', ')}`;
-    out.push({ kind: 'answer-operator', id, answer: { ok: false, text } });
+    out.push({ kind: 'answer-operator', id, answer: { ok: false, code: 'unknown-name', text } });
     return;
   }
   startFullRateNicPolling(context, name);

@@ -40,7 +40,7 @@ export const OPERATOR_REQUEST_FIELDS: RequestTable = {
   'node-lock': { handler: 'coordinator', fields: { node: 'text', ...LOCK, 'adopts?': 'names' } },
   'node-unlock': { handler: 'coordinator', fields: NODE },
   'node-run': { handler: 'coordinator', fields: NODE },
-  'node-halt': { handler: 'coordinator', fields: { ...NODE, ...FORCE, ...END_DRAIN } },
+  'node-halt': { handler: 'coordinator', fields: { ...NODE, ...FORCE, ...END_DRAIN, 'safe?': 'switch' } },
   'node-remove': { handler: 'coordinator', fields: NODE },
   'node-fenced': { handler: 'coordinator', fields: NODE },
   'node-unfence': { handler: 'coordinator', fields: NODE },

@@ -13,7 +13,7 @@ import type { ClusterState, OperatorOverrides } from '../membership/replication/
 import type { MembershipState, CoordinatorViewOfNode } from '../membership/member.js';
 import type { ReachabilityState } from '../reachability/state.js';
 import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
-import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
+import type { OperatorAnswer, ClusterRequest, MoveOrder, RefusalCode } from '../request.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { FenceWait } from '../reporting/reason.js';
 import type { Wording } from '../reporting/wording.js';
@@ -155,7 +155,12 @@ export interface RequestPlan {
   fence?: { does: 'vouch' | 'open'; node: string };
 }
 
-export type PlanningResult = { plan: RequestPlan } | { refused: string } | { done: string };
+export interface Refusal {
+  refused: string;
+  code: RefusalCode;
+}
+
+export type PlanningResult = { plan: RequestPlan } | Refusal | { done: string };
 
 export interface PackagesState {
   startedAt: Ms;

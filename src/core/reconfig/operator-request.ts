@@ -97,7 +97,11 @@ export function handleConfigRequestRefusal(
   const pending = state.pendingRequests.find((one) => one.token === token);
   if (pending === undefined) return;
   state.pendingRequests = state.pendingRequests.filter((one) => one !== pending);
-  answerRequest(context, pending, answerFromKnownRevision(context, pending) ?? { ok: false, text });
+  answerRequest(
+    context,
+    pending,
+    answerFromKnownRevision(context, pending) ?? { ok: false, code: 'wrong-state', text },
+  );
 }
 
 /** Advances one request. Returns the answer for the operator, or null if the request is still pending. */
@@ -113,7 +117,7 @@ function advanceRequest(context: ReconfigContext, pending: PendingConfigRequest)
   if (now >= pending.until) {
     const text =
       'no coordinator answered, so the cluster may have no quorum. The configuration was probably not changed. To check, run: baton status';
-    return { ok: false, why: 'no-quorum', text };
+    return { ok: false, code: 'no-quorum', why: 'no-quorum', text };
   }
   return askCoordinator(context, pending);
 }
@@ -125,7 +129,7 @@ function finishValidation(
 ): OperatorAnswer | null {
   const { request } = pending;
   const problems = listValidationProblems(found);
-  if (problems.length > 0) return { ok: false, text: problems.join('\n'), data: found };
+  if (problems.length > 0) return { ok: false, code: 'invalid-configuration', text: problems.join('\n'), data: found };
   if (request.ask !== 'file-apply') return { ok: true, text: 'all nodes accept the configuration', data: found };
   pending.survey = null;
   pending.checked = Object.keys(found.verdicts).length;
@@ -157,6 +161,7 @@ function answerFromKnownRevision(
     if (number > base)
       return {
         ok: false,
+        code: 'wrong-state',
         text: `revision ${base} has already been rolled back or replaced. Revision ${number} is active`,
       };
     return known?.isOnTrial
@@ -194,7 +199,7 @@ function askCoordinator(context: ReconfigContext, pending: PendingConfigRequest)
       message.says === 'propose'
         ? handleProposeMessage(context, env.self.name, message)
         : handleConfirmRevisionMessage(context, message);
-    return text === null ? null : { ok: false, text };
+    return text === null ? null : { ok: false, code: 'wrong-state', text };
   }
   if (now - pending.sentAt < resendIntervalMs(env)) return null;
   pending.sentAt = now;

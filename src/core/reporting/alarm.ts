@@ -189,7 +189,7 @@ export interface MissingAddress {
 export type UnanswerableCause = 'no-ipv6' | 'ipv6-disabled' | 'no-route';
 
 /** An alarm that passes on the message of the kernel, a program or a library. */
-interface Failure {
+export interface Failure {
   error: string;
 }
 
@@ -260,7 +260,7 @@ interface DaemonAlarmFacts {
 export type DaemonAlarm = keyof DaemonAlarmFacts;
 
 /** A delay that cost a lease, and the `nodeTimeout` that would tolerate it. */
-interface Delay {
+export interface Delay {
   forMs: Ms;
   nodeTimeoutMs: Ms;
 }

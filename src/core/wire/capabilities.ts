@@ -18,6 +18,7 @@ const KEEPS_SERVING = 128;
 const ANSWERS_PATH_TESTS = 1;
 const OBSERVES_PORTS = 2;
 const REPORTS_IPV6 = 4;
+const HALTS_SAFELY = 8;
 const ALWAYS_SUPPORTED =
   HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS | TAKES_CONNECTION_LISTS | PROBES_REACHABILITY | KEEPS_SERVING;
 
@@ -47,6 +48,8 @@ export interface NodeCapabilities {
   observesPorts: boolean;
   /** Whether the node reports the readiness test `ipv6`. */
   reportsIpv6: boolean;
+  /** Whether the node, as coordinator, obeys the option `safe` of `node-halt`. */
+  haltsSafely: boolean;
   version: string;
 }
 
@@ -62,6 +65,7 @@ export const NO_CAPABILITIES: NodeCapabilities = {
   answersPathTests: false,
   observesPorts: false,
   reportsIpv6: false,
+  haltsSafely: false,
   version: '0.1.0',
 };
 
@@ -76,7 +80,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
       major,
       minor,
       patch,
-      ANSWERS_PATH_TESTS | OBSERVES_PORTS | REPORTS_IPV6,
+      ANSWERS_PATH_TESTS | OBSERVES_PORTS | REPORTS_IPV6 | HALTS_SAFELY,
     ),
   };
 }
@@ -97,6 +101,7 @@ export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabil
     answersPathTests: ((bytes[4] ?? 0) & ANSWERS_PATH_TESTS) !== 0,
     observesPorts: ((bytes[4] ?? 0) & OBSERVES_PORTS) !== 0,
     reportsIpv6: ((bytes[4] ?? 0) & REPORTS_IPV6) !== 0,
+    haltsSafely: ((bytes[4] ?? 0) & HALTS_SAFELY) !== 0,
     version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

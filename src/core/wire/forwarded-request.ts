@@ -3,7 +3,7 @@
  * `request` and `outcome`).
  */
 import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../io/request-fields.js';
-import { AUTHOR_MAX_LENGTH, type OperatorAnswer, type ClusterRequest } from '../request.js';
+import { AUTHOR_MAX_LENGTH, knownRefusalCode, type OperatorAnswer, type ClusterRequest } from '../request.js';
 import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
 
 export interface ForwardedRequest {
@@ -44,7 +44,7 @@ export function encodeForwardedResponse({ id, incarnation, answer }: ForwardedRe
     isRecord(answer.data) && Array.isArray(answer.data['stops']) && answer.data['stops'].slice(0, STOPS_KEPT);
   const plain: OperatorAnswer = answer.ok
     ? { ok: true, text: answer.text, ...(stops && { data: { stops } }) }
-    : { ok: false, text: answer.text, ...why };
+    : { ok: false, code: answer.code, text: answer.text, ...why };
   for (let length = plain.text.length; ; length = Math.floor(length / 2)) {
     const short = length < plain.text.length ? { ...plain, text: `${plain.text.slice(0, length)}…` } : plain;
     const bytes =
@@ -73,7 +73,8 @@ export function decodeForwardedResponse(bytes: Uint8Array): ForwardedResponse | 
   const { ok, text, why, data } = answer;
   if (ok === true) return { id, incarnation, answer: data === undefined ? { ok, text } : { ok, text, data } };
   if (ok !== false || (why !== undefined && why !== 'no-quorum')) return null;
-  return { id, incarnation, answer: why === undefined ? { ok, text } : { ok, text, why } };
+  const code = knownRefusalCode(answer);
+  return { id, incarnation, answer: why === undefined ? { ok, code, text } : { ok, code, text, why } };
 }
 
 /** Validates a value as a cluster request and keeps only the allowed fields. Returns null if it is not a valid request. */

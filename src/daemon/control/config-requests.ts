@@ -7,6 +7,7 @@ import { ROOT_TOKEN_FILE_NAME, type ConfigFileCommand } from '../../client/proto
 import type { OperatorAnswer } from '../../core/request.js';
 import type { ConfigFileCoordinator } from '../revisions/config-file-coordinator.js';
 import type { OrderSender } from './order-log.js';
+import { Refused } from '../../client/errors.js';
 
 export type ConfigRequestHandler = (pass: string, request: ConfigFileCommand, by: string) => Promise<OperatorAnswer>;
 
@@ -33,7 +34,10 @@ export function createConfigRequestHandler(
   return async (pass, request, by) => {
     const given = Buffer.from(pass);
     if (given.length !== token.length || !timingSafeEqual(given, token))
-      throw new Error(problem ?? 'only root may plan or apply a configuration');
+      throw new Refused(
+        problem ?? 'only root may plan or apply a configuration',
+        problem ? 'failed' : 'permission-denied',
+      );
     switch (request.does) {
       case 'plan':
         return send({
@@ -49,12 +53,13 @@ export function createConfigRequestHandler(
         return send({ ask: 'file-keep', by });
       case 'restart': {
         const problem = await files.restartWithFile((await status()).status.file?.missing);
-        return { ok: problem === null, text: problem ?? 'batond restarts with its own configuration file' };
+        if (problem === null) return { ok: true, text: 'batond restarts with its own configuration file' };
+        return { ok: false, code: 'failed', text: problem };
       }
       case 'rewrite': {
         const problem = await files.rewrite();
         if (problem === null) return { ok: true, text: 'the configuration file is up to date' };
-        return { ok: false, text: `${problem}\nFix the problem, then run: baton apply --reload` };
+        return { ok: false, code: 'failed', text: `${problem}\nFix the problem, then run: baton apply --reload` };
       }
     }
   };

@@ -8,6 +8,7 @@ import { parseControlLine, requestIdAtStart } from './control-request.js';
 import { describePeer } from './order-log.js';
 import { REQUESTS_IN_FLIGHT_MAX, type UserQuota } from './quota.js';
 import { permissionRefusal, type Role } from './roles.js';
+import { Refused } from '../../client/errors.js';
 
 /** Executes a permitted request. The message of any error is sent to the client. */
 type Executor = (request: ControlRequest) => Promise<void>;
@@ -17,9 +18,14 @@ const WRITE_OVERHEAD_BYTES = 256;
 const LINGER_MS = 1000;
 const READS: readonly ControlRequest['ask'][] = ['status', 'cluster-file', 'events', 'link-history'];
 
+function errorAnswer(id: number, error: unknown): ControlAnswer {
+  const code = error instanceof Refused ? error.code : 'failed';
+  return { id, error: error instanceof Error ? error.message : String(error), code };
+}
+
 /** Sends a last error and closes the socket after a delay, because a client that is still writing would miss it. */
-export function closeWithError(socket: Socket, error: string, id = 0): void {
-  socket.end(`${JSON.stringify({ id, error })}\n`);
+export function closeWithError(socket: Socket, refusal: Error, id = 0): void {
+  socket.end(`${JSON.stringify(errorAnswer(id, refusal))}\n`);
   setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }
 
@@ -62,7 +68,7 @@ export class ControlConnection {
   subscribe(start: () => () => void): void {
     const { subscriptions: limit } = this.#quota.limits;
     if (this.#quota.subscriptions >= limit)
-      throw new Error(`this user has reached the limit of ${limit} subscriptions to events and moves`);
+      throw new Refused(`this user has reached the limit of ${limit} subscriptions to events and moves`, 'busy');
     if (this.socket.destroyed) return;
     this.#subscriptions.push(start());
     this.#quota.subscriptions++;
@@ -93,15 +99,15 @@ export class ControlConnection {
 
   async #handleLine(line: string, execute: Executor): Promise<void> {
     const request = parseControlLine(line);
-    if ('error' in request) return this.reply(request);
+    if ('error' in request) return this.reply({ ...request, code: 'invalid-request' });
     const { id } = request;
     const refusal = permissionRefusal(this.roles, request);
-    if (refusal !== null) return this.reply({ id, error: refusal });
+    if (refusal !== null) return this.reply({ id, error: refusal, code: 'permission-denied' });
     const job = async (): Promise<void> => {
       try {
         if (!this.socket.destroyed) await execute(request);
       } catch (error) {
-        this.reply({ id, error: error instanceof Error ? error.message : String(error) });
+        this.reply(errorAnswer(id, error));
       }
     };
     // Queue these requests by user, so that no number of connections can keep the engine or this thread from a move.
@@ -116,7 +122,11 @@ export class ControlConnection {
     const kib = this.#quota.limits.lineBytes / 1024;
     const limit = kib < 1024 ? `${kib} KiB` : `${kib / 1024} MiB`;
     this.#unsubscribe();
-    closeWithError(this.socket, `the request is longer than the limit of ${limit}`, requestIdAtStart(line));
+    closeWithError(
+      this.socket,
+      new Refused(`the request is longer than the limit of ${limit}`, 'invalid-request'),
+      requestIdAtStart(line),
+    );
     // Discard the rest, so that a client with blocking writes gets as far as reading the error.
     setImmediate(() => this.socket.resume());
   }

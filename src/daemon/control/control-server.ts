@@ -18,6 +18,7 @@ import { PackageMoveWarningDispatcher } from './move-warnings.js';
 import { verifyOperatorNote } from './operator-note.js';
 import { affordableConnections, OPERATOR_ORDERS_MAX, UserQuota } from './quota.js';
 import { accessAdvice, GROUP_ROLES, type GroupRole, type Role } from './roles.js';
+import { Refused } from '../../client/errors.js';
 
 export interface ControlHandler {
   status(): Promise<DaemonStatus>;
@@ -127,21 +128,25 @@ export class ControlServer {
       if (this.#refused.size >= REFUSED_MAX) return void socket.destroy();
       this.#refused.add(socket);
       socket.on('close', () => this.#refused.delete(socket));
-      closeWithError(socket, (error as Error).message);
+      closeWithError(socket, error as Error);
     }
   }
 
   /** Returns the user's quota, or throws the reason why the user may not open a connection. */
   #admit(uid: number, role: Role | undefined): UserQuota {
     if (role === undefined)
-      throw new Error(`permission denied on batond's control socket ${this.#path}\n${accessAdvice(GROUP_ROLES)}`);
+      throw new Refused(
+        `permission denied on batond's control socket ${this.#path}\n${accessAdvice(GROUP_ROLES)}`,
+        'permission-denied',
+      );
     const quota = this.#quotas.get(`${role} ${uid}`) ?? new UserQuota(role);
     this.#quotas.set(`${role} ${uid}`, quota);
     const limit = Math.min(quota.limits.connections, this.#affordableConnections);
     const ofRole = [...this.#quotas.values()].reduce((sum, one) => sum + (one.role === role ? one.connections : 0), 0);
     if (quota.connections >= limit || ofRole >= 2 * limit)
-      throw new Error(
+      throw new Refused(
         `too many connections to batond: the limit is ${limit} for this user and ${2 * limit} for the ${role} role\nTo see which programs are connected, run: ss -xp`,
+        'busy',
       );
     return quota;
   }
@@ -181,7 +186,7 @@ export class ControlServer {
   async #sendOrder(request: AuthoredRequest, client: ControlConnection): Promise<OperatorAnswer> {
     if (client.isRoot || !isClusterRequest(request)) return this.#handler.ask(request);
     if (this.#operatorOrders >= OPERATOR_ORDERS_MAX)
-      return { ok: false, text: 'too many requests are waiting for an answer. Try again in a moment' };
+      return { ok: false, code: 'busy', text: 'too many requests are waiting for an answer. Try again in a moment' };
     this.#operatorOrders++;
     return this.#handler.ask(request).finally(() => this.#operatorOrders--);
   }

@@ -5,6 +5,7 @@
 import type { CompanionEvent, JournalLine } from '../../client/document.js';
 import { measureDrillMove, type DrillMoveMeasurement } from '../../companion/drill/leg.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
+import { Refused } from '../../client/errors.js';
 
 /** Returns the entry to log in place of `note`. Throws an error with the reason if the note is refused. */
 export function verifyOperatorNote(
@@ -14,7 +15,7 @@ export function verifyOperatorNote(
 ): CompanionEvent {
   const { event, cause, package: name, from, to } = note;
   if (event !== 'drill' || name === undefined)
-    throw new Error('permission denied: only root may add this entry to the event log');
+    throw new Refused('permission denied: only root may add this entry to the event log', 'permission-denied');
   // Other evidence is dropped. In particular, `due` would make the schedule skip its next drill.
   const { text, by, pid, withinMs, legs } = note.evidence ?? {};
   const entry = (verdict: string, evidence: object): CompanionEvent => ({
@@ -31,12 +32,15 @@ export function verifyOperatorNote(
   const lines = journal.filter((line) => line.package === name);
   const start = lines.findLastIndex((line) => line.event === 'drill');
   if (lines[start]?.cause !== 'announced')
-    throw new Error(`the result was not recorded, because no drill of ${name} is in progress`);
+    throw new Refused(`the result was not recorded, because no drill of ${name} is in progress`, 'wrong-state');
   if (cause === 'failed') return entry(cause, { text: quoted, legs });
 
   const measured = measureRoundTrip(lines[start], lines.slice(start + 1), user);
   if (cause !== 'passed' || measured === null || typeof withinMs !== 'number' || !(withinMs > 0))
-    throw new Error(`the result was not recorded, because batond did not see this drill move ${name} and move it back`);
+    throw new Refused(
+      `the result was not recorded, because batond did not see this drill move ${name} and move it back`,
+      'wrong-state',
+    );
   const verdict = measured.every(({ outageMs }) => outageMs <= withinMs) ? 'passed' : 'failed';
   const times = measured.map((leg) => `${Math.round(leg.outageMs)} ms moving to ${leg.to}`).join(' and ');
   const summary = `downtime was ${times} (limit: ${formatConfigDuration(withinMs)}); ${name} is running on ${measured[1]!.to}`;

@@ -94,7 +94,7 @@ export class EngineHandle {
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
     const answer = await this.#request((id) => ({ ask: 'operator', id, request }));
-    return answer.say === 'operator' ? answer.answer : { ok: false, text: 'batond is shutting down' };
+    return answer.say === 'operator' ? answer.answer : { ok: false, code: 'busy', text: 'batond is shutting down' };
   }
 
   #request(make: (id: number) => MessageToEngine): Promise<MessageFromEngine> {

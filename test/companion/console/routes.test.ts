@@ -12,6 +12,7 @@ const NODES = ['alpha', 'beta', 'gamma'];
 
 const REQUESTS: Record<Route, [purpose: string, body?: object]> = {
   'GET /metrics': ['Read the Prometheus metrics'],
+  'GET /status': ['Read the [status document](client-api.md#types-and-schemas)'],
   'POST /live': ['Follow the state of the cluster', { name: 'Ann' }],
   'POST /past': ['Read the history', { spanMs: 60_000, until: null, widthPx: 500, zoneMs: 0 }],
   'POST /cause': ['Read the details of an event', { id: 1 }],
@@ -20,7 +21,7 @@ const REQUESTS: Record<Route, [purpose: string, body?: object]> = {
   'POST /what-if': ['Simulate a fault', { faults: 'power-off alpha' }],
   'POST /audit': ['Find single points of failure', {}],
   'POST /dry-run': ['Preview a change', { kind: 'package-move', name: 'web', by: 'Ann' }],
-  'POST /confirm': ['Make a previewed change', { confirmation: 'expired' }],
+  'POST /confirm': ['Make a previewed change', { confirmation: 'FROM-DRY-RUN' }],
 };
 
 async function attempt(url: string, token: string | null, route: string, body?: object): Promise<string> {
@@ -51,7 +52,7 @@ test('the manual shows what each token can do on every HTTP route', { timeout: 1
       const results = await Promise.all(routes.map((route) => attempt(...client, route, body)));
       return [...new Set(results)].join(', ');
     });
-    return [label, purpose, ...(await Promise.all(cells))];
+    return [label, purpose, body ? `\`${JSON.stringify(body)}\`` : 'None', ...(await Promise.all(cells))];
   };
   const staticRoutes = [...readAssets().keys()].map((path) => `GET ${path}`);
   const rows = await Promise.all([
@@ -60,7 +61,7 @@ test('the manual shows what each token can do on every HTTP route', { timeout: 1
     row('Any other request', ['GET /confirm', 'PUT /dry-run', 'POST /metrics', 'GET /package.json'], 'None'),
   ]);
   const roles = ['No token', 'Read-only', 'Admin'];
-  const header = ['Route', 'Purpose', ...roles, ...roles.map((role) => `${role}, with \`control\``)];
+  const header = ['Route', 'Purpose', 'Example body', ...roles, ...roles.map((role) => `${role}, with \`control\``)];
   const table = [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
   if (process.env['BATON_GOLDEN']) writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(TABLE, table));
   expect(TABLE.exec(readFileSync(PAGE, 'utf8'))?.[0]).toBe(table);

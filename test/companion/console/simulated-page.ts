@@ -146,7 +146,10 @@ export async function startSimulatedConsole(
         status: { ...(await lab.status(node))!, ...seen.adds },
       };
     },
-    ask: async (request) => ({ ok: seen.asked.push(request) > 0, text: request.ask }),
+    ask: async (request) => {
+      seen.asked.push(request);
+      return { ok: true, text: request.ask };
+    },
     listeners: () => undefined,
     note: (note) => void seen.notes.push(note),
     last: () => journal,

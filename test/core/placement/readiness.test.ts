@@ -28,7 +28,7 @@ const pair = (beta: Fault, alpha: Fault = {}): SnapshotSetup => ({
 });
 const plan = (setup: SnapshotSetup, request: ClusterRequest) =>
   planRequest(makeSnapshot(setup), { node: request.ask === 'takeover' ? 'beta' : 'alpha', request, at: {} });
-const refusal = (text: string) => ({ refused: expect.stringMatching(text) as string });
+const refusal = (text: string) => ({ code: 'no-destination', refused: expect.stringMatching(text) as string });
 const verdict = (setup: SnapshotSetup) => decidePlacementFor(setup).verdicts['web'];
 
 describe.each<[string, Fault]>([

@@ -171,7 +171,7 @@ describe('operator requests that involve ineligible nodes', () => {
   const move = { ask: 'package-move', package: 'web', to: 'gamma' } as const;
   const planMove = (told: SnapshotSetup): unknown =>
     planRequest(makeSnapshot({ placements, ...told }), { node: 'alpha', request: move, at: {} });
-  const refused = (why: string): unknown => ({ refused: `gamma cannot take over web: ${why}` });
+  const refused = (why: string): unknown => ({ code: 'no-destination', refused: `gamma cannot take over web: ${why}` });
 
   test('a refused move tells the operator why the target node is not eligible', () => {
     expect(planMove({ nodes: { gamma: full } })).toEqual(refused('gamma cannot write to its state directory'));

@@ -5,7 +5,7 @@ import { PART_KIND } from '../../../src/core/wire/part.js';
 const said = (...bytes: number[]) => decodeCapabilities([{ kind: PART_KIND.abilities, bytes: Uint8Array.from(bytes) }]);
 
 it("a node's capabilities and version are encoded to the expected bytes and decoded back", () => {
-  expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(223, 1, 2, 3, 7) });
+  expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(223, 1, 2, 3, 15) });
   expect(said(7, 1, 2, 3)).toMatchObject({ handsOver: true, obeysLocks: true, awaitsRestarts: true, version: '1.2.3' });
 });
 

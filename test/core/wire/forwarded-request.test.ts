@@ -86,8 +86,8 @@ describe('responses to forwarded requests', () => {
   test.each<[string, OperatorAnswer]>([
     ['done', { ok: true, text: 'web runs on beta' }],
     ['done with data', { ok: true, text: 'web runs on beta', data: { targets: { web: { to: 'beta', from: null } } } }],
-    ['refused', { ok: false, text: 'beta is lost' }],
-    ['without quorum', { ok: false, text: 'no quorum', why: 'no-quorum' }],
+    ['refused', { ok: false, code: 'no-destination', text: 'beta is lost' }],
+    ['without quorum', { ok: false, code: 'no-quorum', text: 'no quorum', why: 'no-quorum' }],
   ])('the response to a forwarded request (%s) is unchanged by encoding and decoding', (_what, answer) => {
     expect(decodeForwardedResponse(encodeForwardedResponse({ id: 3, incarnation, answer }))).toEqual({
       id: 3,
@@ -99,7 +99,9 @@ describe('responses to forwarded requests', () => {
   test('a response with any text is truncated to fit in a heartbeat part and can still be decoded', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 3000 }), fc.boolean(), (said, ok) => {
-        const answer: OperatorAnswer = ok ? { ok, text: said, data: said } : { ok, text: said, why: 'no-quorum' };
+        const answer: OperatorAnswer = ok
+          ? { ok, text: said, data: said }
+          : { ok, code: 'no-quorum', text: said, why: 'no-quorum' };
         const encoded = encodeForwardedResponse({ id: 3, incarnation, answer });
         expect(encoded.length).toBeLessThanOrEqual(PART_MAX_BYTES);
         const back = decodeForwardedResponse(encoded)!.answer;

@@ -40,7 +40,9 @@ async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
   const ask = (request: OperatorRequest, ok = true): void => {
     const input = { kind: 'operator-asked', id: 1, request } as const;
     rule.stepping('alpha', input);
-    rule.stepped('alpha', input, [{ kind: 'answer-operator', id: 1, answer: { ok, text: '' } }]);
+    rule.stepped('alpha', input, [
+      { kind: 'answer-operator', id: 1, answer: ok ? { ok, text: '' } : { ok, code: 'failed', text: '' } },
+    ]);
   };
   /** Runs steps such as `stop beta`, `heal stop beta`, `halt beta` and `wait 5000`. */
   const run = async (steps: readonly string[]): Promise<void> => {

@@ -10,11 +10,15 @@ export default class NodeHalt extends ClusterOperationCommand {
   static override aliases = ['node:standby', 'node:drain'];
   static override examples = [
     '<%= config.bin %> <%= command.id %> beta',
+    '<%= config.bin %> <%= command.id %> beta --safe',
     '<%= config.bin %> <%= command.id %> beta --dry-run',
   ];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = {
+    safe: Flags.boolean({
+      description: 'Refuse if a package would be left without a node, also because another node is being halted',
+    }),
     'end-drain': Flags.boolean({
       description: 'Reset the connections that are or would be draining, instead of waiting for them',
     }),
@@ -28,6 +32,7 @@ export default class NodeHalt extends ClusterOperationCommand {
     const request = {
       ask: 'node-halt',
       node: args.node,
+      ...(flags.safe && { safe: true }),
       ...(flags.force && { force: true }),
       ...(flags['end-drain'] && { endDrain: true }),
       dryRun: flags['dry-run'],

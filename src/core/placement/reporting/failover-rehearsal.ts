@@ -1,5 +1,5 @@
 /**
- * Rehearses the loss of a node with the real placement rules. Where packages compete for room, the outcome depends on the
+ * Rehearses the loss or the halt of a node with the real placement rules. Where packages compete for room, the outcome depends on the
  * order in which they arrive and on who makes way, which no test of one package and one node can tell.
  */
 import { memoizeByObject } from '../../base/computed-once.js';
@@ -21,7 +21,7 @@ export function isRoomScarce({ packages, capacities }: ClusterSnapshot): boolean
 }
 
 /** Returns the snapshot in which every order has been carried out, and every wait is over. */
-function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost: string): ClusterSnapshot {
+function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost?: string): ClusterSnapshot {
   const { packages, document, memory } = snapshot;
   const nodes = Object.entries(snapshot.nodes).map(([node, known]): [string, NodeSnapshot] => {
     const jobs = { ...known.jobs };
@@ -52,7 +52,8 @@ function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost
   };
 }
 
-function rehearse(snapshot: ClusterSnapshot, lost: string): ClusterSnapshot {
+/** Returns the state at which the cluster would arrive under the snapshot's orders, and without the node `lost`. */
+export function rehearsePlacements(snapshot: ClusterSnapshot, lost?: string): ClusterSnapshot {
   const withoutMoves = Object.entries(snapshot.document.placements).map(
     ([name, { node, state, epoch }]) => [name, { node, state, epoch }] as const,
   );
@@ -80,5 +81,5 @@ export function rehearseNodeLosses(snapshot: ClusterSnapshot): (lost: string) =>
   const inputs = JSON.stringify([nodes, memory.failed, memory.prerequisites?.of, packages.length, capacities]);
   if (inputs !== known.inputs) Object.assign(known, { inputs, byNode: {} });
   const { byNode } = known;
-  return (lost) => (byNode[lost] ??= rehearse(snapshot, lost));
+  return (lost) => (byNode[lost] ??= rehearsePlacements(snapshot, lost));
 }

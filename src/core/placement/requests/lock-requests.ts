@@ -8,7 +8,7 @@ import type { ClusterRequest, LockParameters } from '../../request.js';
 import { whyNodeIsUnavailable, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from '../candidates/locks.js';
-import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
+import type { ClusterSnapshot, PlanningResult, OperatorRequestTask, Refusal } from '../state.js';
 import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.js';
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
@@ -22,13 +22,16 @@ export function planLock(
   { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
   const { orders, placements } = snapshot.document;
-  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(snapshot, key)! };
+  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { code: 'locked', refused: unlockText(snapshot, key)! };
   const [what, name] = key.split(' ') as [string, string];
   const isDown = what === 'package' && placements[name]?.state !== 'run';
   const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
   const next = withLock(orders, key, withLockDuration(snapshot, lock, forMs));
   if (!areLocksWithinSizeLimit(next))
-    return { refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons' };
+    return {
+      code: 'failed',
+      refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons',
+    };
   return planned(
     next,
     `${snapshot.wording.reason(findLock(next, key)!)}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
@@ -75,7 +78,7 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
     return node === null || rests ? [] : `${name} is still starting or stopping on ${node}`;
   });
   const why = [...unable, ...moving, ...(orders.kept ? ['the previous maintenance has not ended yet'] : [])];
-  if (why.length > 0) return { refused: `maintenance mode cannot begin now: ${why.join('; ')}` };
+  if (why.length > 0) return { code: 'wrong-state', refused: `maintenance mode cannot begin now: ${why.join('; ')}` };
   return planned({ ...orders, kept: { phase: 'beginning', nodes } }, text);
 }
 
@@ -83,21 +86,25 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
 export function lockOrMaintenanceRefusal(
   snapshot: ClusterSnapshot,
   task: Pick<OperatorRequestTask, 'node' | 'request'>,
-): string | null {
+): Refusal | null {
   const { orders, fences } = snapshot.document;
-  if (!isPlacementFrozen(orders))
-    return touchedPackages(snapshot, task).flatMap((name) => unlockText(snapshot, `package ${name}`) ?? [])[0] ?? null;
+  if (!isPlacementFrozen(orders)) {
+    const [refused] = touchedPackages(snapshot, task).flatMap((name) => unlockText(snapshot, `package ${name}`) ?? []);
+    return refused === undefined ? null : { code: 'locked', refused };
+  }
   const { ask } = task.request;
   if (!IN_MAINTENANCE.includes(ask))
-    return 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run';
+    return {
+      code: 'maintenance',
+      refused: 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run',
+    };
   // Refuse to end maintenance while an owner is offline. It may be serving correctly without its daemon, and must not
   // be fenced for that.
   const away = orders.kept!.nodes.find(
     (node) => snapshot.nodes[node]!.health !== 'alive' && fences?.[node]?.state !== 'done',
   );
-  return ask === 'cluster-run' && away !== undefined
-    ? snapshot.wording.reason({ code: 'maintenance-node-offline', node: away })
-    : null;
+  if (ask !== 'cluster-run' || away === undefined) return null;
+  return { code: 'maintenance', refused: snapshot.wording.reason({ code: 'maintenance-node-offline', node: away }) };
 }
 
 /** Returns the packages that the request may start, move or stop. */

@@ -25,7 +25,7 @@ import {
   unknownNameInRequest,
 } from './task.js';
 import { verificationTimeoutMs } from '../planned-moves/move-verification.js';
-import { countDroppedInput, type PendingRequest, type PlacementStageContext } from '../state.js';
+import { countDroppedInput, type PendingRequest, type PlacementStageContext, type Refusal } from '../state.js';
 
 const requestTimeoutMs = (context: PlacementStageContext, asked: PendingRequest): Ms =>
   taskTimeoutMs(context, asked) + verificationTimeoutMs(context.env.cluster.packages, asked.request) + 1000;
@@ -48,15 +48,20 @@ export function acceptClusterRequest(
 ): void {
   const { env, state, now } = context;
   const refused = refusal(context, request);
-  if (refused !== null) return reply(context, id, { ok: false, text: refused });
+  if (refused !== null) return reply(context, id, { ok: false, code: refused.code, text: refused.refused });
   if (request.ask === 'node-fenced' && health.isAliveWithoutHeartbeats(env, context.health, request.node, now))
-    return reply(context, id, { ok: false, text: `${request.node} is not powered off: its poll frames still arrive` });
+    return reply(context, id, {
+      ok: false,
+      code: 'wrong-state',
+      text: `${request.node} is not powered off: its poll frames still arrive`,
+    });
   if (request.ask === 'cluster-run' && request.force === true) {
     const dryRun = request.dryRun === true;
     const ignoredNode = describeIgnoredLiveNode(context);
     if (ignoredNode !== null)
       return reply(context, id, {
         ok: false,
+        code: 'wrong-state',
         text: `${ignoredNode}. Fix that first, or stop batond on that node to keep it out of the cluster`,
       });
     const why = membership.forceStartCluster(
@@ -67,7 +72,7 @@ export function acceptClusterRequest(
       { dryRun, unixMs },
       context.out,
     );
-    if (why !== null) return reply(context, id, { ok: false, text: why });
+    if (why !== null) return reply(context, id, { ok: false, code: 'wrong-state', text: why });
     if (dryRun)
       return reply(context, id, {
         ok: true,
@@ -123,17 +128,25 @@ function currentPlacements(
 }
 
 /** Returns the reason why any coordinator would refuse the request, or null if there is none. */
-function refusal(context: PlacementStageContext, request: ClusterRequest): string | null {
+function refusal(context: PlacementStageContext, request: ClusterRequest): Refusal | null {
   const { env, state } = context;
-  if (env.cluster.packages.length === 0) return 'this command needs packages, and the configuration file defines none';
+  if (env.cluster.packages.length === 0)
+    return { code: 'not-configured', refused: 'this command needs packages, and the configuration file defines none' };
   if (state.asked.length >= PENDING_REQUESTS_MAX)
-    return 'too many requests are waiting for an answer. Try again in a moment';
+    return { code: 'busy', refused: 'too many requests are waiting for an answer. Try again in a moment' };
   const older = nodesTooOldFor(context, request);
-  if (older.length > 0)
-    return `the version of baton on ${older.join(', ')} does not support this command. Upgrade it first`;
+  if (older.length > 0) return { code: 'too-old', refused: upgradeFirstText(older) };
   if (request.ask === 'cluster-keep' && (env.cluster.fence !== 'gate' || context.membership.kind === 'solo'))
-    return '--keep-packages requires "fence: gate", and does not work with "quorum: none"';
-  return unknownNameInRequest(env.cluster, request);
+    return {
+      code: 'not-configured',
+      refused: '--keep-packages requires "fence: gate", and does not work with "quorum: none"',
+    };
+  const unknown = unknownNameInRequest(env.cluster, request);
+  return unknown === null ? null : { code: 'unknown-name', refused: unknown };
+}
+
+function upgradeFirstText(nodes: readonly string[]): string {
+  return `the version of baton on ${nodes.join(', ')} does not support this command. Upgrade it first`;
 }
 
 function nodesTooOldFor(
@@ -260,6 +273,7 @@ function noQuorum(context: PlacementStageContext): OperatorAnswer {
       : `Fix this first: ${ignoredNode}`;
   return {
     ok: false,
+    code: 'no-quorum',
     text: `the command was refused because the cluster has no quorum${why}\n${fix}`,
     why: 'no-quorum',
   };
@@ -268,6 +282,7 @@ function noQuorum(context: PlacementStageContext): OperatorAnswer {
 function timeoutAnswer(withinMs: Ms, coordinator: string | null): OperatorAnswer {
   return {
     ok: false,
+    code: 'timeout',
     text: `the coordinator${coordinator === null ? '' : ` ${coordinator}`} did not answer within ${withinMs / 1000} s. To see whether the command took effect, run: baton status`,
   };
 }
@@ -275,8 +290,12 @@ function timeoutAnswer(withinMs: Ms, coordinator: string | null): OperatorAnswer
 function send(context: PlacementStageContext, asked: PendingRequest, coordinator: string): void {
   const { env, now } = context;
   if (now - asked.sentAt < env.cluster.timing.heartbeatMs) return;
+  // An older coordinator would ignore the option. The role can pass to one while the request waits.
+  if ('safe' in asked.request && asked.request.safe && !context.membership.peers[coordinator]?.abilities.haltsSafely)
+    return answer(context, asked, { ok: false, code: 'too-old', text: upgradeFirstText([coordinator]) });
   const bytes = encodeForwardedRequest({ id: asked.id, request: asked.request, at: asked.at });
-  if (bytes === null) return answer(context, asked, { ok: false, text: 'the request is too long' });
+  if (bytes === null)
+    return answer(context, asked, { ok: false, code: 'invalid-request', text: 'the request is too long' });
   asked.sentAt = now;
   health.sendToPeer(env, context.health, now, coordinator, [{ kind: PART_KIND.request, bytes }], context.out);
 }

@@ -19,6 +19,8 @@ import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../st
 import { findPackage } from '../../base/lookup.js';
 import { describeReasons } from '../../reporting/wording.js';
 import { drainingNodeOf } from '../../membership/moves/move.js';
+import type { ClusterRequest, RefusalCode } from '../../request.js';
+import { whyHaltIsUnsafe } from './safe-halt.js';
 
 /**
  * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is
@@ -31,8 +33,8 @@ export function planRequest(
   const { request } = task;
   const { orders } = snapshot.document;
   const none = { orders, targets: {} };
-  const refused = lockOrMaintenanceRefusal(snapshot, task);
-  if (refused !== null) return { refused };
+  const refusal = lockOrMaintenanceRefusal(snapshot, task);
+  if (refusal !== null) return refusal;
   switch (request.ask) {
     case 'cluster-run':
       return runCluster(snapshot);
@@ -57,7 +59,7 @@ export function planRequest(
     case 'node-run':
       return runNode(snapshot, request.node);
     case 'node-halt':
-      return haltNode(snapshot, request.node, request.force);
+      return haltNode(snapshot, request);
     case 'node-remove':
       return removeNode(snapshot, request.node);
     case 'node-fenced':
@@ -98,7 +100,9 @@ function planWithForce(
   if (!('refused' in careful)) return careful;
   const forced = plan(snapshotWithRelaxedEligibility(snapshot));
   if (force) return forced;
-  return 'refused' in forced ? careful : { refused: `${careful.refused}. To move anyway, add --force` };
+  return 'refused' in forced
+    ? careful
+    : { code: careful.code, refused: `${careful.refused}. To move anyway, add --force` };
 }
 
 /**
@@ -155,11 +159,16 @@ function runNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
   return { plan: { orders: next, targets: {}, awaits, text: `${node} is in service and can run packages` } };
 }
 
-function haltNode(snapshot: ClusterSnapshot, node: string, force = false): PlanningResult {
+function haltNode(
+  snapshot: ClusterSnapshot,
+  { node, force, safe }: ClusterRequest & { ask: 'node-halt' },
+): PlanningResult {
   const refused = force ? null : whyNodeHaltIsRefused(snapshot, node);
-  if (refused !== null) return { refused };
+  if (refused !== null) return { code: 'no-destination', refused };
   const { orders } = snapshot.document;
   const next = { ...orders, haltedNodes: [...without(orders.haltedNodes, node), node] };
+  const unsafe = safe ? whyHaltIsUnsafe(snapshot, next, node) : null;
+  if (unsafe !== null) return { code: 'would-stop-service', refused: unsafe };
   const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
   return {
     plan: {
@@ -175,7 +184,7 @@ function removeNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
   const { orders } = snapshot.document;
   const lives = isNodePresent(snapshot, node);
   const refused = lives ? whyNodeCannotBeRemoved(snapshot, node) : null;
-  if (refused !== null) return { refused };
+  if (refused !== null) return { code: 'wrong-state', refused };
   const next = { ...orders, removedNodes: [...without(orders.removedNodes, node), node] };
   const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
   const then = lives ? `. You can now stop batond on ${node}` : '';
@@ -209,6 +218,7 @@ function planConfirmFenced(snapshot: ClusterSnapshot, node: string): PlanningRes
   const { health } = snapshot.nodes[node]!;
   if (isNodePresent(snapshot, node))
     return {
+      code: 'wrong-state',
       refused: `${node} is not powered off: ${health === 'alive' ? 'it is online' : 'it sent a heartbeat a moment ago'}`,
     };
   // Even if the node is already fenced, record the operator's confirmation that it is off when exclusive storage or
@@ -227,6 +237,7 @@ function planUnfence(snapshot: ClusterSnapshot, node: string): PlanningResult {
   const placed = packageNamesPlacedOn(placements, node);
   if (health !== 'alive' && placed.length > 0)
     return {
+      code: 'wrong-state',
       refused: `${node} stays fenced, because it is not online and may still be running ${placed.join(', ')}. To take its packages away from it first, run: baton node halt ${node}`,
     };
   return { plan: { orders, targets: {}, text: `${node} is unfenced`, fence: { does: 'open', node } } };
@@ -296,14 +307,17 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
   const candidate = packageOf(snapshot, name);
   const { orders, placements } = snapshot.document;
   const refusal = whyForbidden(snapshot, candidate, to);
-  if (refusal !== null) return { refused: refusal };
+  if (refusal !== null) return { code: 'wrong-state', refused: refusal };
   const placement = placements[name];
   const here = placement?.node ?? null;
   const job = here === null || !isNodePresent(snapshot, here) ? undefined : snapshot.nodes[here]?.jobs[name];
   const runs = placement?.state === 'run' && job?.state === 'running';
   if (runs && orders.packages[name]?.halted !== true) {
     if (to === undefined || to === here) return { done: `${name} is already running on ${here}` };
-    return { refused: `${name} is already running on ${here}. To move it, run: baton package move ${name} --to ${to}` };
+    return {
+      code: 'wrong-state',
+      refused: `${name} is already running on ${here}. To move it, run: baton package move ${name} --to ${to}`,
+    };
   }
   const next = withPackageOverride(orders, name, { halted: false, ...(to === undefined ? {} : { at: to }) });
   const asked =
@@ -316,11 +330,13 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
   if (bound?.node === null && to === undefined && mayMoveAutomatically(candidate, next))
     return { plan: { orders: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
   const nodes = bound === null ? asked : asked.filter((node) => node === bound.node);
-  if (bound !== null && nodes.length === 0) return { refused: `no node can start ${name}: ${bound.why}` };
+  if (bound !== null && nodes.length === 0)
+    return { code: 'no-destination', refused: `no node can start ${name}: ${bound.why}` };
   const chosen = chooseBestNode({ snapshot, orders: next, placements, candidate }, nodes, { byOperator: true });
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
-    if (evictions === null) return { refused: `no node can start ${name}: ${describeReasons(snapshot, chosen.why)}` };
+    if (evictions === null)
+      return { code: 'no-destination', refused: `no node can start ${name}: ${describeReasons(snapshot, chosen.why)}` };
     const gone = Object.entries(evictions).map(([second, first]) =>
       first.to === null ? `${second} has stopped` : `${second} has moved from ${first.from} to ${first.to}`,
     );
@@ -388,7 +404,10 @@ function move(
     if (to === here && orders.packages[name]?.halted !== true) {
       const started = start(snapshot, name, to);
       if ('refused' in started) return started;
-      return { refused: `${name} is not running. To start it, run: baton package start ${name} --to ${to}` };
+      return {
+        code: 'wrong-state',
+        refused: `${name} is not running. To start it, run: baton package start ${name} --to ${to}`,
+      };
     }
   }
   const along = here === null ? [] : packagesOn(snapshot, here).filter((pkg) => dependsOn(snapshot, pkg, candidate));
@@ -416,6 +435,7 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
   const placements: Placements = { ...snapshot.document.placements };
   const targets: OperatorRequestTask['targets'] = {};
   const refused: string[] = [];
+  let code: RefusalCode = 'no-destination';
   const staying = new Set<string>();
   for (const candidate of inDependencyOrder(snapshot.packages).filter((pkg) => moved.includes(pkg))) {
     const { name } = candidate;
@@ -432,6 +452,7 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
       refusal ?? whyForbidden(snapshot, candidate, candidate.failover === 'never' ? (to ?? '') : undefined);
     if (forbids !== null) {
       refused.push(forbids);
+      code = 'wrong-state';
       continue;
     }
     const bound = dependencyNode(placements, candidate);
@@ -455,7 +476,7 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
     orders = withPackageOverride(orders, name, { at: chosen.node });
     targets[name] = { to: chosen.node, from: here };
   }
-  if (refused.length > 0) return { refused: refused.join('; ') };
+  if (refused.length > 0) return { code: code, refused: refused.join('; ') };
   return { plan: { orders, targets, text: describeMoves(targets) } };
 }
 
@@ -480,14 +501,17 @@ function dependsOn(snapshot: ClusterSnapshot, first: Package, second: Package): 
 
 function takeover(snapshot: ClusterSnapshot, node: string, here: string): PlanningResult {
   if (node === here)
-    return { refused: `${node} is this node. To move its packages to other nodes, run: baton surrender` };
+    return {
+      code: 'invalid-request',
+      refused: `${node} is this node. To move its packages to other nodes, run: baton surrender`,
+    };
   const moved = packagesOn(snapshot, node);
   if (moved.length === 0) return { done: `${node} is not running any packages` };
   return planMoves(snapshot, moved, here);
 }
 
 function surrender(snapshot: ClusterSnapshot, here: string, to: string | undefined): PlanningResult {
-  if (to === here) return { refused: `${here} is this node. Name a different node with --to` };
+  if (to === here) return { code: 'invalid-request', refused: `${here} is this node. Name a different node with --to` };
   const moved = packagesOn(snapshot, here);
   if (moved.length === 0) return { done: `${here} is not running any packages` };
   return planMoves(snapshot, moved, to);

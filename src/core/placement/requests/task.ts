@@ -32,7 +32,7 @@ import { planRequest } from './request-planning.js';
 import { whyPackageWillNotRun } from '../placement.js';
 import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { maxMoveDelayFromDrainsMs } from '../planned-moves/relayed-move.js';
-import type { ClusterSnapshot, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
+import type { ClusterSnapshot, Refusal, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
 
 /** How long an answer is kept, so that a resent request gets the same answer. */
@@ -140,8 +140,9 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
     const document = { ...snapshot.document, orders: beginning.orders };
     // Check the names again, because the configuration may have changed since the request was made.
     const refused = unknownNameInRequest(context.env.cluster, task.request);
-    const planned = refused === null ? planRequest({ ...snapshot, document }, task) : { refused };
-    if ('refused' in planned) finish(context, task, { ok: false, text: planned.refused });
+    const planned =
+      refused === null ? planRequest({ ...snapshot, document }, task) : ({ code: 'unknown-name', refused } as const);
+    if ('refused' in planned) finish(context, task, { ok: false, code: planned.code, text: planned.refused });
     else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
     else if (task.request.dryRun === true) {
       const { text, targets } = planned.plan;
@@ -176,7 +177,7 @@ function refusedFence(
 ): boolean {
   const act = does === 'vouch' ? membership.confirmNodePoweredOff : membership.unfenceNode;
   const refused = act(context.env, context.membership, context.now, node, context.out);
-  if (refused !== null) finish(context, task, { ok: false, text: refused });
+  if (refused !== null) finish(context, task, { ok: false, code: 'wrong-state', text: refused });
   return refused !== null;
 }
 
@@ -195,11 +196,14 @@ export function answerFinishedOperatorTasks(context: PlacementStageContext, snap
       answerOnceVerified(context, snapshot, task);
       continue;
     }
-    const lost = uncleanAmong(snapshot, task) ?? lostTarget(snapshot, task) ?? lockedMeanwhile(context, snapshot, task);
-    if (lost !== null) finish(context, task, { ok: false, text: lost });
+    const lost = uncleanAmong(snapshot, task) ?? lostTarget(snapshot, task);
+    const locked = lockedMeanwhile(context, snapshot, task);
+    if (lost !== null) finish(context, task, { ok: false, code: 'failed', text: lost });
+    else if (locked !== null) finish(context, task, { ok: false, code: locked.code, text: locked.refused });
     else if (context.now - task.since >= taskTimeoutMs(context, task))
       finish(context, task, {
         ok: false,
+        code: 'timeout',
         text: `the command did not complete within ${taskTimeoutMs(context, task) / 1000} s: ${open.join('; ')}`,
       });
   }
@@ -215,7 +219,7 @@ function answerOnceVerified(
   task.arrivedAt ??= now;
   const { isComplete, failures, warnings } = verifyMoves(snapshot, task);
   if (!isComplete && now - task.arrivedAt < verificationTimeoutMs(env.cluster.packages, task.request)) return;
-  if (failures.length > 0) finish(context, task, { ok: false, text: failures.join('\n') });
+  if (failures.length > 0) finish(context, task, { ok: false, code: 'failed', text: failures.join('\n') });
   else
     finish(context, task, {
       ok: true,
@@ -249,7 +253,7 @@ function lockedMeanwhile(
   { state }: PlacementStageContext,
   snapshot: ClusterSnapshot,
   task: OperatorRequestTask,
-): string | null {
+): Refusal | null {
   const isWaiting = Object.keys(task.targets).some((name) => (state.warnings?.[name]?.awaited.length ?? 0) > 0);
   return isWaiting ? lockOrMaintenanceRefusal(snapshot, task) : null;
 }
@@ -290,6 +294,7 @@ export function expireTasks(context: PlacementStageContext): void {
     else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + extraMs + 500)
       finish(context, task, {
         ok: false,
+        code: 'no-quorum',
         text: 'the cluster state could not be updated in time, so the cluster may have lost its quorum. Run: baton status',
         why: 'no-quorum',
       });

@@ -70,7 +70,11 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   const { state, now, out } = context;
   const answer = (result: OperatorAnswer): void => void out.push({ kind: 'answer-operator', id, answer: result });
   if (!Object.hasOwn(state.programs, request.package))
-    return answer({ ok: false, text: `package ${request.package} does not exist or has no programs` });
+    return answer({
+      ok: false,
+      code: 'unknown-name',
+      text: `package ${request.package} does not exist or has no programs`,
+    });
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
   if (context.env.cluster.packages.length === 0) return;
   const { floating } = state;
@@ -95,6 +99,7 @@ function clearPackage(
   if (leftover === null)
     return {
       ok: false,
+      code: 'wrong-state',
       text: `${name} has nothing to clear on ${self.name}. Run this command on the node where baton status shows the package as unclean`,
     };
   const runs = programState.runs.filter(({ program, does }) => program === leftover.program && does !== 'look');
@@ -102,7 +107,11 @@ function clearPackage(
     programState.looks[leftover.program]?.sight === 'there' ||
     runs.some(({ isGone, deviceCheck }) => !isGone || deviceCheck?.sight === 'there');
   if (isStillDetected && !force)
-    return { ok: false, text: `${leftover.text}. If you are certain that it has stopped, add --force` };
+    return {
+      ok: false,
+      code: 'wrong-state',
+      text: `${leftover.text}. If you are certain that it has stopped, add --force`,
+    };
   const text = `${name} is marked as stopped on ${self.name}. The last finding was: ${leftover.text}`;
   if (dryRun) return { ok: true, text: `dry run: ${text}` };
   programState.unseen = programState.unseen.filter((id) => id !== leftover.program);
@@ -120,17 +129,23 @@ function handleAgentReport(context: TakeoverContext, request: Request<'agent-rep
   if (reporting.length === 0)
     return {
       ok: false,
+      code: 'not-configured',
       text: `no program of ${name} is configured to send health reports (the key reportsWithin is not set)`,
     };
   const [program, second] = reporting.filter((one) => one.name === (request.program ?? one.name));
   if (program === undefined || second !== undefined)
     return {
       ok: false,
+      code: 'unknown-name',
       text: `specify which program the report is for: --program ${reporting.map((one) => one.name).join('|')}`,
     };
   const start = programStartRunsOldestFirst(programState).find((run) => run.program === program.id);
   if (start === undefined || isProgramStopping(programState, start))
-    return { ok: false, text: `${program.name} of package ${name} is not running on ${env.self.name}` };
+    return {
+      ok: false,
+      code: 'wrong-state',
+      text: `${program.name} of package ${name} is not running on ${env.self.name}`,
+    };
   const message = request.text?.replace(/\p{Cc}+/gu, ' ').slice(0, TEXT_MAX);
   const text = `${program.name} reports ${result}${message ? `: ${message}` : ''}`;
   if (request.dryRun) return { ok: true, text: `dry run: ${text}` };

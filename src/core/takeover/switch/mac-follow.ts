@@ -320,7 +320,7 @@ function cancelFailover(
   logEvent(context, { event: 'switch-refused', net: net.net, nic: net.active, cause, evidence: { why: [why] } });
   recordDecision(context, net.net, `the addresses stay on ${net.active}`, cause, { why: [why] });
   if (request.operator !== null) {
-    const answer = { ok: false, text: `network ${net.net} stays on ${net.active}: ${why}` } as const;
+    const answer = { ok: false, code: 'failed', text: `network ${net.net} stays on ${net.active}: ${why}` } as const;
     out.push({ kind: 'answer-operator', id: request.operator, answer });
   }
   following.back = back.filter(({ nic }) => nic in env.host);

@@ -305,7 +305,7 @@ function fail(
   }
   if (operator !== null) {
     const hint = wasRouteRejected ? '. Repeat the command to switch without that route' : '';
-    const answer = { ok: false, text: `network ${net.net} stays on ${from}: ${text}${hint}` } as const;
+    const answer = { ok: false, code: 'failed', text: `network ${net.net} stays on ${from}: ${text}${hint}` } as const;
     out.push({ kind: 'answer-operator', id: operator, answer });
   }
 }

@@ -4,7 +4,7 @@ import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { Ms } from '../../input.js';
 import { isClusterRequest } from '../../io/request-fields.js';
-import type { OperatorAnswer, OperatorRequest } from '../../request.js';
+import type { OperatorAnswer, OperatorRequest, RefusalCode } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';
@@ -46,8 +46,8 @@ function reply({ out }: TakeoverContext, id: number, answer: OperatorAnswer): vo
   out.push({ kind: 'answer-operator', id, answer });
 }
 
-function refusal(text: string): OperatorAnswer {
-  return { ok: false, text };
+function refusal(code: RefusalCode, text: string): OperatorAnswer {
+  return { ok: false, code, text };
 }
 
 function linkSwitch(
@@ -60,32 +60,37 @@ function linkSwitch(
   const net = state.nets[request.net];
   if (!own || !net)
     return refusal(
+      'unknown-name',
       `this node has no network named ${request.net}. Its networks are: ${env.self.nets.map((x) => x.net).join(', ')}`,
     );
-  if (!state.ready) return refusal('batond is still reading the state of the interfaces. Try again in a moment');
-  if (state.stopping) return refusal('batond is stopping');
+  if (!state.ready)
+    return refusal('busy', 'batond is still reading the state of the interfaces. Try again in a moment');
+  if (state.stopping) return refusal('busy', 'batond is stopping');
   if (isNetBusy(net))
-    return refusal(`the addresses of network ${net.net} are being changed right now. Try again in a moment`);
+    return refusal('busy', `the addresses of network ${net.net} are being changed right now. Try again in a moment`);
   if (net.evaluation.unsuitable !== null)
-    return refusal(`baton cannot manage network ${net.net}: ${net.evaluation.unsuitable}`);
+    return refusal('wrong-state', `baton cannot manage network ${net.net}: ${net.evaluation.unsuitable}`);
   const held = state.locks[net.active];
   if (held)
     return refusal(
+      'locked',
       `${net.active} ${lockedByText(held.owner, held.reason)}. First run: baton link unlock ${net.active}`,
     );
   const { best, why } = bestAlternativeNic(context, own, net.active, 0, (verdict) => verdict.health !== 'down');
   const to = request.to ?? best;
-  if (to === null) return refusal(`no other interface of network ${net.net} is ready: ${why.join('; ')}`);
+  if (to === null)
+    return refusal('no-destination', `no other interface of network ${net.net} is ready: ${why.join('; ')}`);
   if (!primaryAndStandbyNics(own).includes(to))
     return refusal(
+      'unknown-name',
       `${to} is not an interface of network ${net.net}. Its interfaces are: ${primaryAndStandbyNics(own).join(', ')}`,
     );
-  if (to === net.active) return refusal(`network ${net.net} is already on ${to}`);
+  if (to === net.active) return refusal('wrong-state', `network ${net.net} is already on ${to}`);
   const reason =
     reasonNicCannotTakeAddresses(context, own, to, 0) ??
     (context.verdict(to).health === 'down' ? `is ${describeNicHealth(context.verdict(to))}` : null);
   const target = env.host[to];
-  if (reason !== null || !target) return refusal(`${to} ${reason ?? 'is missing'}`);
+  if (reason !== null || !target) return refusal('no-destination', `${to} ${reason ?? 'is missing'}`);
   if (request.dryRun) {
     const { steps } = planNetChange(context, own, target, net.nicConfig);
     return {
@@ -115,10 +120,11 @@ function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-
   const { nic, owner, reason, forMs } = request;
   if (!hasConfiguredNic(env.self, nic))
     return refusal(
+      'unknown-name',
       `${nic} is not configured for this node. The configured interfaces are: ${configuredNicNames(env.self).join(', ')}`,
     );
   const held = state.locks[nic];
-  if (held && held.owner !== owner) return refusal(`${nic} ${lockedByText(held.owner, held.reason)}`);
+  if (held && held.owner !== owner) return refusal('locked', `${nic} ${lockedByText(held.owner, held.reason)}`);
   const span = forMs === undefined ? 'until it is unlocked' : `for ${formatLockDuration(forMs)}`;
   const text = `${nic} is excluded from automatic failover ${span}. Addresses still move away from it if it loses carrier`;
   if (request.dryRun) return { ok: true, text };
@@ -137,7 +143,7 @@ function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-
 function unlock(context: TakeoverContext, { nic, dryRun }: OperatorRequest & { ask: 'link-unlock' }): OperatorAnswer {
   const { state } = context;
   const held = state.locks[nic];
-  if (!held) return refusal(`${nic} is not locked`);
+  if (!held) return refusal('wrong-state', `${nic} is not locked`);
   if (dryRun) return { ok: true, text: `${nic} ${lockedByText(held.owner, held.reason)} and would be unlocked` };
   releaseLock(context, nic, 'operator');
   saveRunDirectoryRecord(context);

@@ -111,7 +111,7 @@ describe('L6: the standby fails while the MAC is tested (seed 20744)', () => {
     expect(bench.ask({ ask: 'link-switch', net: 'public' })).toBeUndefined();
     bench.carrier('eth1', false);
     expect(Object.values(bench.answers)).toEqual([
-      { ok: false, text: 'network public stays on eth0: eth1 is down (no carrier)' },
+      { ok: false, code: 'failed', text: 'network public stays on eth0: eth1 is down (no carrier)' },
     ]);
     expect(macs(bench)).toEqual([HOME, ETH1, ETH2]);
   });

@@ -64,6 +64,7 @@ describe('manual link switch', () => {
     const answer = bench.ask({ ask: 'link-switch', net: 'public' });
     expect(answer).toEqual({
       ok: false,
+      code: 'failed',
       text: 'network public stays on eth0: add-address on eth1 failed with EPERM Operation not permitted',
     });
     expect(bench.addresses('eth0')).toEqual(ALL);
@@ -144,10 +145,15 @@ describe('link lock', () => {
     bench.ask({ ask: 'link-lock', nic: 'eth1', owner: 'ann', reason: '' });
     expect(bench.ask({ ask: 'link-lock', nic: 'eth1', owner: 'bob', reason: '' })).toEqual({
       ok: false,
+      code: 'locked',
       text: 'eth1 is locked by ann',
     });
     expect(bench.ask({ ask: 'link-lock', nic: 'eth9', owner: 'bob', reason: '' })).toMatchObject({ ok: false });
-    expect(bench.ask({ ask: 'link-unlock', nic: 'eth0' })).toEqual({ ok: false, text: 'eth0 is not locked' });
+    expect(bench.ask({ ask: 'link-unlock', nic: 'eth0' })).toEqual({
+      ok: false,
+      code: 'wrong-state',
+      text: 'eth0 is not locked',
+    });
   });
 
   it('a dry run of a link lock locks nothing', () => {

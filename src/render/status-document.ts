@@ -1,14 +1,9 @@
-/** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
-import type { Avoidance } from '../../core/base/avoidance.js';
-import { describeAlarm, type AlarmDescription } from '../../render/alarm/describe.js';
-import {
-  serviceStates,
-  type Availability,
-  type ServiceState,
-  type Severity,
-} from '../../render/alarm/service-state.js';
-import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../../client/document.js';
-import { keyRotationPhase, type KeyRotationPhase } from './keys-text.js';
+/** Builds the stable JSON document of `baton status --json`, the client's `statusDocument` and `GET /status`. Fields may be added, but never renamed or removed. */
+import type { Avoidance } from '../core/base/avoidance.js';
+import { describeAlarm, type AlarmDescription } from './alarm/describe.js';
+import { serviceStates, type Availability, type ServiceState, type Severity } from './alarm/service-state.js';
+import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../client/document.js';
+import { keyRotationPhase, type KeyRotationPhase } from './key-rotation.js';
 import type {
   ConfigRevisionStatus,
   ClusterKeysStatus,
@@ -21,9 +16,9 @@ import type {
   ReachabilityStatus,
   HeartbeatPathStatus,
   Alarm,
-} from '../../core/status.js';
-import { nodeStates } from '../../render/text/cluster-text.js';
-import { adviceLines, diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
+} from '../core/status.js';
+import { nodeStates } from './text/cluster-text.js';
+import { adviceLines, diagnose, type Problem } from './diagnosis/diagnose.js';
 
 export interface StatusDocument {
   cluster: string;
