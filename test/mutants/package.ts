@@ -173,8 +173,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/policies/damping.ts',
-        find: 'isRepeated ? recent.backOffMs : 0',
-        replace: 'isRepeated ? recent.backOffMs / 2 : 0',
+        find: 'isRepeated ? recent.backOffMs : 0, BACK_OFF_FIRST_MS',
+        replace: 'isRepeated ? recent.backOffMs / 2 : 0, BACK_OFF_FIRST_MS',
       },
     ],
     caughtBy: ['L6'],
