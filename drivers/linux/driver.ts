@@ -16,7 +16,7 @@ import type { Action, ConfigFileAction } from '../../src/core/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
 import { isDeepEqual } from '../../src/core/base/equality.js';
 import type { Input, Ms } from '../../src/core/input.js';
-import type { ArpFilterLevel } from '../../src/core/takeover/announce/frame-filter.js';
+import type { RequestFilter } from '../../src/core/takeover/announce/request-filter.js';
 import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
 import type { ArbiterRequestChannel, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';
@@ -49,8 +49,8 @@ export type DaemonHandledAction =
 export interface LinuxDriverConfig {
   self: ClusterNode;
   timing: Pick<Timing, 'pollMs' | 'carrierPollMs'>;
-  /** Selects which ARP frames the driver receives. The default, `probes`, is the most inclusive level. */
-  arp?: ArpFilterLevel;
+  /** Selects the ARP requests and neighbor solicitations that the driver receives. By default, it receives all. */
+  requests?: RequestFilter | null;
   /** The heartbeat port and addresses. The field is absent if no heartbeats are exchanged. */
   heartbeat?: { port: number; addresses: readonly HeartbeatAddress[] };
 }
@@ -122,6 +122,7 @@ export class LinuxDriver implements Driver {
     this.#options = options;
     this.#wake = new WakeTimer(options.timing.pollMs / 2, (forMs) => this.#deliver({ kind: 'stalled', forMs }));
     this.#wire = this.#openWire();
+    this.#wire.packets.filterRequests(options.requests ?? null);
     this.#bondPorts = new BondPortSockets({
       take: (input) => this.#deliver(input),
       send: (ifindex, bytes, until) => this.#wire.outbox.addByIfindex(ifindex, bytes, until),
@@ -161,6 +162,7 @@ export class LinuxDriver implements Driver {
       this.#wire.close();
       this.#wire = this.#openWire();
     }
+    this.#wire.packets.filterRequests(next.requests ?? null);
     this.#deliver(taken);
     if (isRewired) this.#startWire();
   }
@@ -465,9 +467,8 @@ export class LinuxDriver implements Driver {
 function wiringFromConfig({
   self,
   timing,
-  arp = 'probes',
   heartbeat = { port: 0, addresses: [] },
 }: LinuxDriverConfig): NetworkIoConfig {
   const nics = [...new Set(self.nets.flatMap((net) => [net.primary, ...net.standby]))];
-  return { nics, arp, carrierPollMs: timing.carrierPollMs, ...heartbeat };
+  return { nics, carrierPollMs: timing.carrierPollMs, ...heartbeat };
 }

@@ -7,69 +7,13 @@ import { ALL_NODES_MULTICAST, multicastMacAddress } from '../../../src/core/wire
 import { takeHostDelay } from '../../../src/core/wire/link-probe.js';
 import { parseMac } from '../../../src/core/wire/mac.js';
 import { POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
-import type { ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
+import type { RequestFilter } from '../../../src/core/takeover/announce/request-filter.js';
 import type { NicRegistry } from '../interfaces/nics.js';
+import { arpFilter, LINK_LOCAL_FILTER, ndpFilter } from './frame-filters.js';
 import { PacketSocket } from './packet-socket.js';
 import type { BpfInstruction } from '../native/socket.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { numberAt } from '../../../src/core/wire/octet.js';
-
-/** Classic BPF opcodes (linux/bpf_common.h). The loads use absolute offsets. */
-const LOAD_WORD = 0x20;
-const LOAD_HALF = 0x28;
-const LOAD_BYTE = 0x30;
-const IF_EQUAL = 0x15;
-const IF_GREATER = 0x25;
-const RETURN = 0x06;
-const WHOLE_FRAME = 0x40000;
-
-/**
- * Accepts ICMPv6 types 135 and 136 with hop limit 255. A packet with any other hop limit may have passed a router (RFC
- * 4861 section 7.1).
- */
-const NDP_FILTER: readonly BpfInstruction[] = [
-  [LOAD_BYTE, 0, 0, 20],
-  [IF_EQUAL, 0, 6, 58],
-  [LOAD_BYTE, 0, 0, 21],
-  [IF_EQUAL, 0, 4, 255],
-  [LOAD_BYTE, 0, 0, 54],
-  [IF_EQUAL, 1, 0, 135],
-  [IF_EQUAL, 0, 1, 136],
-  [RETURN, 0, 0, WHOLE_FRAME],
-  [RETURN, 0, 0, 0],
-];
-
-/**
- * Socket filters that select the same frames as `passesArpFilter`. An ARP reply has operation 2, and an ARP probe has the
- * sender address 0.0.0.0.
- */
-const ARP_FILTERS: Record<ArpFilterLevel, readonly BpfInstruction[] | undefined> = {
-  replies: [
-    [LOAD_HALF, 0, 0, 20],
-    [IF_EQUAL, 0, 1, 2],
-    [RETURN, 0, 0, WHOLE_FRAME],
-    [RETURN, 0, 0, 0],
-  ],
-  claims: [
-    [LOAD_HALF, 0, 0, 20],
-    [IF_EQUAL, 2, 0, 2],
-    [LOAD_WORD, 0, 0, 28],
-    [IF_EQUAL, 1, 0, 0],
-    [RETURN, 0, 0, WHOLE_FRAME],
-    [RETURN, 0, 0, 0],
-  ],
-  probes: undefined,
-};
-
-/** Accepts frames to 01:80:c2:00:00:0x, and truncates them to the Ethernet header. */
-const LINK_LOCAL_FILTER: readonly BpfInstruction[] = [
-  [LOAD_WORD, 0, 0, 0],
-  [IF_EQUAL, 0, 3, 0x0180c200],
-  [LOAD_HALF, 0, 0, 4],
-  [IF_GREATER, 1, 0, 0x000f],
-  [RETURN, 0, 0, 14],
-  [RETURN, 0, 0, 0],
-];
 
 /**
  * The protocols that use link-local multicast addresses: spanning tree (802.2), slow protocols, port authentication,
@@ -89,6 +33,8 @@ export class FrameReceiver {
   readonly #nics: NicRegistry;
   readonly #onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void;
   readonly #poll: PacketSocket;
+  readonly #arp: PacketSocket;
+  readonly #ndp: PacketSocket;
   readonly #frames: PacketSocket[];
   readonly #linkLocal: PacketSocket[];
   readonly #linkLocalCounts = new Map<string, number>();
@@ -99,7 +45,6 @@ export class FrameReceiver {
   /** `onFrame` receives its own copy of each frame. `onOverflow` is called when the kernel has dropped poll frames. */
   constructor(
     nics: NicRegistry,
-    arp: ArpFilterLevel,
     onFrame: (nic: string, bytes: Uint8Array, hostDelayMs?: number) => void,
     drop: (reason: string) => void,
     onOverflow: () => void,
@@ -120,11 +65,9 @@ export class FrameReceiver {
         drop,
       );
     this.#poll = open(ETHERTYPE_POLL, POLL_BUFFER_BYTES);
-    this.#frames = [
-      this.#poll,
-      open(ETHERTYPE_ARP, 1 << 20, ARP_FILTERS[arp]),
-      open(ETHERTYPE_IPV6, 1 << 20, NDP_FILTER),
-    ];
+    this.#arp = open(ETHERTYPE_ARP, 1 << 20);
+    this.#ndp = open(ETHERTYPE_IPV6, 1 << 20, ndpFilter(null));
+    this.#frames = [this.#poll, this.#arp, this.#ndp];
     this.#linkLocal = LINK_LOCAL_TYPES.map(
       (etherType) =>
         new PacketSocket(
@@ -141,6 +84,18 @@ export class FrameReceiver {
       },
       vanished: () => undefined,
     });
+  }
+
+  /** Selects the ARP requests and neighbor solicitations to receive. Until the first call, all of them pass. */
+  filterRequests(filter: RequestFilter | null): void {
+    try {
+      this.#arp.setFilter(arpFilter(filter));
+      this.#ndp.setFilter(ndpFilter(filter));
+    } catch (error) {
+      // The kernel has no memory for so long a filter, and the old one may discard requests that are now needed.
+      if (filter === null) throw error;
+      this.filterRequests(null);
+    }
   }
 
   /** Starts receiving on all sockets. `enter` is called before each batch of frames is delivered, and `leave` afterward. */

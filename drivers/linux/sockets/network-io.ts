@@ -3,7 +3,6 @@
  * NICs or heartbeat addresses.
  */
 import type { Input, Ms } from '../../../src/core/input.js';
-import type { ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
 import { CarrierPoller } from '../interfaces/carrier.js';
 import { CounterReader } from '../interfaces/counters.js';
 import { randomBytes } from '../native/crypto.js';
@@ -20,7 +19,6 @@ import { decodeHeartbeatFrame, NO_ADDRESS } from '../../../src/core/wire/heartbe
 /** The socket and polling settings that come from the configuration file. */
 export interface NetworkIoConfig {
   nics: string[];
-  arp: ArpFilterLevel;
   carrierPollMs: Ms;
   port: number;
   addresses: readonly HeartbeatAddress[];
@@ -51,7 +49,6 @@ export class NetworkIo {
     this.wiring = wiring;
     this.packets = new FrameReceiver(
       nics,
-      wiring.arp,
       (nic, bytes, hostDelayMs) => {
         const heartbeat = decodeHeartbeatFrame(bytes);
         if (heartbeat === null) take({ kind: 'frame-received', nic, bytes, ...(hostDelayMs && { hostDelayMs }) });

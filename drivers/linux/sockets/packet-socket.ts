@@ -73,7 +73,7 @@ export class PacketSocket {
     // frame arrives.
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
     try {
-      if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
+      if (options.filter) this.setFilter(options.filter);
       if (options.reportsBondPort) this.#socket.setOption(SOL.packet, PACKET_OPTION.originalDevice, 1);
       if (options.timestamps) this.#socket.setOption(SOL.socket, SO.timestampNs, 1);
       if (options.ignoresOutgoing) this.#socket.setOption(SOL.packet, PACKET_OPTION.ignoreOutgoing, 1);
@@ -87,6 +87,10 @@ export class PacketSocket {
       this.#socket.close();
       throw error;
     }
+  }
+
+  setFilter(filter: readonly BpfInstruction[]): void {
+    this.#socket.setFilter(assembleBpf(filter));
   }
 
   /** Starts receiving. `enter` is called before each batch of frames is delivered, and `leave` afterward. */

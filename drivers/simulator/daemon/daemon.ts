@@ -18,7 +18,7 @@ import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
 import type { RunningConfig } from '../../../src/core/configured/revision.js';
 import { floatingAddressIds } from '../../../src/core/takeover/floating/floating-address.js';
-import { requiredArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
+import { requestFilterOf } from '../../../src/core/takeover/announce/request-filter.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';
 import { requiredMacvlans, addressIdOn } from '../../../src/core/takeover/floating/floating-interfaces.js';
 import { packageVersion } from '../../../src/config/version.js';
@@ -504,7 +504,7 @@ function buildWiring(cluster: Cluster, name: string): SocketAndGateSettings {
     listens,
     port: cluster.port,
     idOn: (nic, address) => (self ? addressIdOn({ cluster, self }, nic, address) : address),
-    arp: requiredArpFilterLevel(cluster),
+    requests: self ? requestFilterOf(cluster, self) : null,
     ...(usesGate(cluster) && { floating: floatingAddressIds(cluster) }),
   };
 }

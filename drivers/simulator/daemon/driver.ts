@@ -21,7 +21,7 @@ import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter
 import type { NicCounters, Input, Ms } from '../../../src/core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../../src/core/io/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../../src/core/io/relay.js';
-import { passesArpFilter, type ArpFilterLevel } from '../../../src/core/takeover/announce/frame-filter.js';
+import { passesRequestFilter, type RequestFilter } from '../../../src/core/takeover/announce/request-filter.js';
 import type { AgentChannel, FenceAgentAction } from '../../agent/agent-port.js';
 import type { Driver } from '../../driver.js';
 import type { ArbiterConnection } from '../arbiter/arbiter-calls.js';
@@ -57,7 +57,7 @@ export interface SocketAndGateSettings {
   /** The node's own addresses on which heartbeats are received. */
   listens: ReadonlySet<string>;
   port: number;
-  arp: ArpFilterLevel;
+  requests: RequestFilter | null;
   /**
    * The virtual IPs that the gate (the nftables rules that enforce the lease) controls. If it is absent, there
    * is no gate.
@@ -555,9 +555,9 @@ export class SimulatorDriver implements Driver {
     const wanted =
       etherType === ETHERTYPE_POLL ||
       (decodePathTestFrame(bytes) === null
-        ? etherType === ETHERTYPE_IPV6
-        : this.now() < (this.#pathTestsUntil.get(etherType) ?? -Infinity)) ||
-      (etherType === ETHERTYPE_ARP && passesArpFilter(this.#options.wiring.arp, bytes));
+        ? (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6) &&
+          passesRequestFilter(this.#options.wiring.requests, bytes)
+        : this.now() < (this.#pathTestsUntil.get(etherType) ?? -Infinity));
     if (wanted && this.#options.nics.includes(nic)) this.#deliver({ kind: 'frame-received', nic, bytes });
   }
 

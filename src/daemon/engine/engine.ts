@@ -18,7 +18,7 @@ import type { Input, Ms } from '../../core/input.js';
 import { Node, requireClusterNode } from '../../core/node.js';
 import { PackageAvailabilityLogger } from '../../uptime/watch.js';
 import type { JournalEntry } from '../../core/status.js';
-import { requiredArpFilterLevel } from '../../core/takeover/announce/frame-filter.js';
+import { requestFilterOf } from '../../core/takeover/announce/request-filter.js';
 import type { KeyId } from '../../core/wire/crypto.js';
 import type { EngineSettings, MessageFromEngine, ClusterKeysById, MessageToEngine } from './engine-port.js';
 import { applyConfigToThreads, startDriverThreads, type DriverThreads, type NodeConfigView } from './driver-threads.js';
@@ -142,7 +142,7 @@ class Engine {
     return {
       self,
       timing: cluster.timing,
-      arp: requiredArpFilterLevel(cluster),
+      requests: requestFilterOf(cluster, self),
       ...(!this.#settings.shadow && { heartbeat }),
     };
   }

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { FILTERED_ADDRESSES_MAX } from '../../../src/core/takeover/announce/request-filter.js';
 import type * as cases from './inside/frames.js';
 import { asRoot, Namespace } from './inside.js';
 
@@ -71,17 +72,20 @@ describe.skipIf(!asRoot)('packet sockets and ICMP echo (needs root)', () => {
     expect(linkLocal).toBe(2);
   });
 
-  it.each([
-    ['replies', ['reply']],
-    ['claims', ['question', 'announcement', 'reply']],
-    ['probes', ['probe', 'question', 'announcement', 'reply']],
-  ] as const)(
-    'the kernel socket filter passes only the ARP packets that are needed in mode %s',
-    async (arp, wanted) => {
-      pair('eth0', 'eth1');
-      expect(await call('heardArp', arp)).toEqual({ heard: wanted, expected: wanted });
-    },
-  );
+  it.each([4, FILTERED_ADDRESSES_MAX])("a filter of %i addresses discards other hosts' requests", async (count) => {
+    pair('eth0', 'eth1');
+    const more = Array.from({ length: count - 4 }, (_, i) => `10.2.0.${i}`);
+    const filter = { watched: [...more, '10.1.1.1', 'fd00::1'], targets: ['10.1.1.254', '10.1.1.253'] };
+    const wanted = ['watchedAsks', 'routerAsksWatched', 'routerAnnounces', 'reply', 'watchedSolicits', 'advertisement'];
+    expect(await call('heardRequests', filter)).toEqual({ heard: wanted, simulated: wanted });
+  });
+
+  it('without a filter, every request passes', async () => {
+    pair('eth0', 'eth1');
+    const { heard, simulated } = await call('heardRequests', null);
+    expect(heard).toEqual(simulated);
+    expect(heard).toHaveLength(10);
+  });
 
   it('packet sockets work again after a NIC was down, or was deleted and recreated', async () => {
     pair('eth2', 'eth3');

@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
-import { passesArpFilter, type ArpFilterLevel } from '../../../../src/core/takeover/announce/frame-filter.js';
+import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
+import { passesRequestFilter, type RequestFilter } from '../../../../src/core/takeover/announce/request-filter.js';
 import { IcmpEcho } from '../../../../drivers/linux/sockets/echo.js';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { FrameSender } from '../../../../drivers/linux/sockets/frame-sender.js';
@@ -35,11 +36,7 @@ interface Ends {
 }
 
 /** Runs `scenario` with both ends of the link in one namespace, so that frames sent on eth0 arrive on eth1. */
-async function withEnds<T>(
-  names: string[],
-  scenario: (ends: Ends) => Promise<T>,
-  arp: ArpFilterLevel = 'probes',
-): Promise<T> {
+async function withEnds<T>(names: string[], scenario: (ends: Ends) => Promise<T>): Promise<T> {
   const drops: Record<string, number> = {};
   const drop = (reason: string): void => void (drops[reason] = (drops[reason] ?? 0) + 1);
   const got: string[] = [];
@@ -47,7 +44,6 @@ async function withEnds<T>(
   const nics = new NicRegistry(names);
   const packets = new FrameReceiver(
     nics,
-    arp,
     (nic, bytes) => {
       const view = new DataView(bytes.buffer, bytes.byteOffset);
       got.push(`${nic} ${view.getUint16(12).toString(16)} ${view.getUint32(14)}`);
@@ -76,31 +72,35 @@ export function many() {
   });
 }
 
-/** Returns the ARP frames that the kernel filter passes, and the ones that it should pass. */
-export async function heardArp(arp: ArpFilterLevel) {
-  const asked = '10.1.1.2';
+/** Returns the frames that the kernel's filter passes, and those that the simulator's passes. */
+export function heardRequests(filter: RequestFilter | null) {
   const frames = {
-    probe: arpProbe(MAC, asked),
-    question: arpRequest(MAC, '10.1.1.1', asked),
-    announcement: gratuitousArpRequest(MAC, '10.1.1.1'),
-    reply: arpReply(MAC, '10.1.1.1', BROADCAST, asked),
+    probe: arpProbe(MAC, '10.1.1.1'),
+    strangerAsks: arpRequest(MAC, '10.1.1.9', '10.1.1.1'),
+    watchedAsks: arpRequest(MAC, '10.1.1.1', '10.1.1.9'),
+    routerAsksStranger: arpRequest(MAC, '10.1.1.254', '10.1.1.9'),
+    routerAsksWatched: arpRequest(MAC, '10.1.1.254', '10.1.1.1'),
+    routerAnnounces: gratuitousArpRequest(MAC, '10.1.1.254'),
+    reply: arpReply(MAC, '10.1.1.9', BROADCAST, '10.1.1.8'),
+    strangerSolicits: neighborSolicitationFrame(MAC, 'fd00::9', 'fd00::1', BROADCAST),
+    watchedSolicits: neighborSolicitationFrame(MAC, 'fd00::1', 'fd00::9', BROADCAST),
+    advertisement: unsolicitedAdvertisement(MAC, 'fd00::9', false),
   };
-  const heard: string[] = [];
-  for (const [name, bytes] of Object.entries(frames))
-    await withEnds(
-      ['eth0', 'eth1'],
-      async ({ outbox, got }) => {
-        outbox.add('eth0', bytes);
-        outbox.add('eth0', numbered(POLL_MULTICAST_MAC, 1));
-        outbox.flush();
-        await until(() => got.some((it) => it.includes('88b5')));
-        await sleep(20);
-        if (got.some((it) => it.includes(' 806 '))) heard.push(name);
-      },
-      arp,
-    );
-  const expected = Object.entries(frames).flatMap(([name, bytes]) => (passesArpFilter(arp, bytes) ? [name] : []));
-  return { heard, expected };
+  return withEnds(['eth0', 'eth1'], async ({ packets, outbox, got }) => {
+    packets.filterRequests(filter);
+    const heard: string[] = [];
+    for (const [name, bytes] of Object.entries(frames)) {
+      got.length = 0;
+      outbox.add('eth0', bytes);
+      outbox.add('eth0', numbered(POLL_MULTICAST_MAC, 1));
+      outbox.flush();
+      await until(() => got.some((it) => it.includes('88b5')));
+      await sleep(20);
+      if (got.some((it) => !it.includes('88b5'))) heard.push(name);
+    }
+    const simulated = Object.entries(frames).filter(([, bytes]) => passesRequestFilter(filter, bytes));
+    return { heard, simulated: simulated.map(([name]) => name) };
+  });
 }
 
 /** Queues frames with send deadlines. The deadline of every second frame has passed by the time of the flush. */

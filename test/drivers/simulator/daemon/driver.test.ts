@@ -53,7 +53,7 @@ function open(also: (input: Input) => void = () => {}): void {
     wiring: {
       listens: new Set(['10.77.0.1']),
       port: 7789,
-      arp: 'probes',
+      requests: null,
       idOn: (_, address) => address,
       floating: ['10.77.0.100'],
     },
