@@ -101,14 +101,14 @@ test('if batond exits before answering, the client resends an "ok" health report
   await server.close();
   hangs = false;
   await open();
-  const lost = { reason: new NoDaemon('batond closed the connection') };
+  const lost = { reason: new NoDaemon('batond closed the connection', 'connection-closed') };
   expect(await outcomes).toMatchObject([{ status: 'fulfilled' }, lost, lost]);
   expect(asked.slice(3)).toMatchObject([{ ask: 'agent-report', package: 'web', state: 'ok' }]);
 });
 
 test('whenMoved and callsTo reject unknown packages and invalid time limits', async () => {
   await expect(baton.whenMoved('wep', {})).rejects.toThrow(
-    new Refused('there is no package wep; the configured packages are: web, db, mail'),
+    new Refused('there is no package wep; the configured packages are: web, db, mail', 'unknown-name'),
   );
   await expect(baton.whenMoved('web', { readyWithinMs: 60_000 })).rejects.toThrow(
     /readyWithinMs must be .* up to 30000/,
