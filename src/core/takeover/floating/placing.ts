@@ -290,7 +290,9 @@ function addition(context: TakeoverContext, floating: FloatingAddress, nic: stri
     stationaryOn(context, floating, nic),
   );
   const key = nicAddressKey(nic, address);
-  if ((state.floating.refusals[key]?.until ?? 0) > now) return null;
+  const refusal = state.floating.refusals[key];
+  const isIpv6Back = refusal?.lackedIpv6 && !lacksIpv6For(context, floating);
+  if ((refusal?.until ?? 0) > now && !isIpv6Back) return null;
   const until = state.floating.until[key];
   // baton added the address, did not remove it, and it has not expired, so another program must have removed it. The
   // exception is the kernel, which removes all IPv6 addresses when IPv6 is disabled.
@@ -398,8 +400,11 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
   const refused = left.filter(([, { step }]) => step === failed.step);
   for (const [key, { nic, address, does }] of refused.length > 0 ? refused : left) {
     const times = (state.floating.refusals[key]?.times ?? 0) + 1;
-    state.floating.refusals[key] = { times, until: now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST) };
-    const owner = findFloatingAddressOn(env, nic, address.local)?.package ?? '';
+    const until = now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST);
+    const floating = findFloatingAddressOn(env, nic, address.local);
+    const lackedIpv6 = floating !== undefined && lacksIpv6For(context, floating);
+    state.floating.refusals[key] = { times, until, ...(lackedIpv6 && { lackedIpv6 }) };
+    const owner = floating?.package ?? '';
     const evidence = { does, text: failed.text, times };
     logEvent(context, {
       event: 'switch-failed',

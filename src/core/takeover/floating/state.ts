@@ -64,6 +64,8 @@ export interface RequestedAddressChange {
 export interface RefusedAddressChangeBackOff {
   times: number;
   until: Ms;
+  /** Set if IPv6 was disabled. The retry is then due as soon as it is enabled. */
+  lackedIpv6?: true;
 }
 
 export interface AddressTamperingRecord {

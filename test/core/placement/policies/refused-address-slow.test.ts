@@ -63,7 +63,7 @@ test.for([
   }
   expect([moves(), lab.currentOwner(VIRTUAL_IP)]).toEqual([[], 'alpha']);
   await lab.clearFault(parseFault('disable-ipv6 alpha'));
-  await wait(12);
+  await wait(2);
   expect([(await status('beta')).packages[0]!.addressesRefused, lab.currentOwner(VIRTUAL_IPV6)]).toEqual([
     undefined,
     'alpha',
