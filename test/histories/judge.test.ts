@@ -42,6 +42,17 @@ test.each([
     kind: 'moved-to-worse-node',
   },
   {
+    why: 'the history ends before it can be undone',
+    candidate: played({ 0: 'alpha', 45: 'beta' }, [[45, 50]]),
+    verdict: { is: 'trade-off', kinds: ['move-undone'] },
+  },
+  {
+    why: 'it is undone late, because the new link flaps',
+    candidate: played({ ...MOVES, 35: 'alpha' }, [[10, 35]]),
+    faults: [{ text: 'flap beta.eth0 1s 1s 9', node: 'beta', fromMs: 12_000 }],
+    verdict: { is: 'trade-off', kinds: ['trial-interrupted', 'fault-after-move'] },
+  },
+  {
     why: 'it is undone, but repeated',
     candidate: played({ ...MOVES, 14: 'alpha', 20: 'beta', 24: 'alpha' }, [
       [10, 14],

@@ -27,12 +27,17 @@ export function nodeAt({ stays }: Play, atMs: Ms): string | undefined {
 
 const UNDONE_WITHIN_MS: Ms = 12_000;
 
-function undoneMoves({ candidate: { stays }, reference }: Comparison): Period[] {
-  return stays.filter(({ node, fromMs, toMs }, i) => {
-    const isFirstVisit = stays.findIndex((stay) => stay.node === node) === i;
-    const isUndone = i > 0 && stays[i - 1]!.node === stays[i + 1]?.node && toMs - fromMs <= UNDONE_WITHIN_MS;
-    return isFirstVisit && isUndone && nodeAt(reference, toMs) !== node;
+/** Returns the first visits to a node that end with a return, or with the end of the history. */
+function trials({ candidate: { stays }, reference }: Comparison): Stay[] {
+  return stays.filter(({ node, toMs }, i) => {
+    const isFirstVisit = i > 0 && stays.findIndex((stay) => stay.node === node) === i;
+    const movesOn = i + 1 < stays.length && stays[i + 1]!.node !== stays[i - 1]?.node;
+    return isFirstVisit && !movesOn && nodeAt(reference, toMs) !== node;
   });
+}
+
+function undoneMoves(comparison: Comparison): Period[] {
+  return trials(comparison).filter(({ fromMs, toMs }) => toMs - fromMs <= UNDONE_WITHIN_MS);
 }
 
 function faultsAfterMoves({ history, candidate, reference }: Comparison): Period[] {
@@ -51,11 +56,28 @@ function refusedReturns({ history, candidate, reference }: Comparison): Period[]
   return reference.stays.slice(1).filter((stay) => hasFlapped(stay) && nodeAt(candidate, stay.fromMs) !== stay.node);
 }
 
+const INTERRUPTED_TRIAL_MS: Ms = 30_000;
+
+function interruptedTrials(comparison: Comparison): Period[] {
+  const flaps = comparison.history.faults.filter(isFlap);
+  return trials(comparison).filter(
+    ({ node, fromMs, toMs }) =>
+      toMs - fromMs <= INTERRUPTED_TRIAL_MS &&
+      flaps.some((flap) => flap.node === node && flap.fromMs > fromMs && flap.fromMs < fromMs + UNDONE_WITHIN_MS),
+  );
+}
+
 export const TRADE_OFFS = {
   'move-undone': {
     reason: 'Only a move shows whether clients reach the package on a standby node. Each node is tried once.',
     boundMs: UNDONE_WITHIN_MS,
     find: undoneMoves,
+  },
+  'trial-interrupted': {
+    reason:
+      'A link that begins to flap during a trial explains the silence of the clients, so the verdict has to wait.',
+    boundMs: INTERRUPTED_TRIAL_MS,
+    find: interruptedTrials,
   },
   'fault-after-move': {
     reason: 'No choice of a node can foresee the next fault, and the package needs time to leave it.',
