@@ -80,6 +80,16 @@ test.each([
     verdict: { is: 'trade-off', kinds: ['flapped-node-avoided'] },
   },
   {
+    why: 'the candidate stays behind a firewall instead',
+    candidate: played(MOVES, [[20, 30]]),
+    reference: played({ ...MOVES, 24: 'alpha' }, [[20, 24]]),
+    faults: [
+      { text: 'flap alpha.eth0 1s 1s 4', node: 'alpha', fromMs: 2000 },
+      { text: 'block-port beta 80', node: 'beta', fromMs: 2000 },
+    ],
+    kind: 'moved-to-worse-node',
+  },
+  {
     why: 'the fault was there before',
     candidate: played(MOVES, [[10, 20]]),
     faults: cutOfBetaAt(9),

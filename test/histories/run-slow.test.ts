@@ -22,7 +22,7 @@ withReleases('a few histories are no worse than with the last release, or than s
 });
 
 withReleases.each([
-  { seed: 168, kind: 'moved-to-worse-node', fault: 'a flapping link moves the package into a firewall' },
+  { seed: 64, kind: 'moved-to-worse-node', fault: 'a flapping link moves the package into a firewall' },
   { seed: 221, kind: 'no-node-serves', fault: 'a node that boots alone never starts the package' },
 ])('the judge finds and saves that with 0.8.0, $fault', { tags: 'release' }, ({ seed, kind }) => {
   const out = directoryForTest('histories');

@@ -53,7 +53,13 @@ const FLAP_AVOIDED_MS: Ms = 30_000;
 function refusedReturns({ history, candidate, reference }: Comparison): Period[] {
   const hasFlapped = ({ node, fromMs }: Stay): boolean =>
     history.faults.some((fault) => isFlap(fault) && fault.node === node && fault.fromMs < fromMs);
-  return reference.stays.slice(1).filter((stay) => hasFlapped(stay) && nodeAt(candidate, stay.fromMs) !== stay.node);
+  // A node that serves nobody must be left even for a link that flaps.
+  const isBlocked = (node: string | undefined): boolean =>
+    history.faults.some((fault) => fault.node === node && /^(block|unbind)-/.test(fault.text));
+  return reference.stays.slice(1).filter((stay) => {
+    const node = nodeAt(candidate, stay.fromMs);
+    return hasFlapped(stay) && node !== stay.node && !isBlocked(node);
+  });
 }
 
 const INTERRUPTED_TRIAL_MS: Ms = 30_000;
