@@ -9,6 +9,12 @@ const TYPES = {
   'notification.json': { type: 'NotificationMessage', expose: 'export' },
 };
 
+/**
+ * Later versions add fields, and their documents must match this version's schema. The generator has an option for that,
+ * but with it, `Omit` loses the types of inherited fields.
+ */
+const allowMoreFields = (key, value) => (key === 'additionalProperties' && value === false ? undefined : value);
+
 /** Writes the files to `schemas` in `folder`, which contains the compiled files. */
 export async function writeSchemas(root, folder) {
   const library = await import('ts-json-schema-generator');
@@ -16,12 +22,10 @@ export async function writeSchemas(root, folder) {
     ...library.DEFAULT_CONFIG,
     path: join(root, 'src/client/index.ts'),
     tsconfig: join(root, 'tsconfig.json'),
-    // Later versions add fields, and a program must be able to validate their documents with this version's schema.
-    additionalProperties: true,
     // `npm run lint` checks the types.
     skipTypeCheck: true,
   };
-  // They add events too, so the schema accepts any name.
+  // Later versions add events, so the schema accepts any name.
   const anyEvent = {
     supportsNode: (node) => node.name?.text === 'NotifyEvent',
     createType: () => new library.StringType(),
@@ -32,6 +36,9 @@ export async function writeSchemas(root, folder) {
     const settings = { ...config, expose };
     const parser = library.createParser(program, settings, (parsers) => parsers.addNodeParser(anyEvent));
     const generator = new library.SchemaGenerator(program, parser, library.createFormatter(settings), settings);
-    writeFileSync(join(folder, 'schemas', file), `${JSON.stringify(generator.createSchema(type), null, 2)}\n`);
+    writeFileSync(
+      join(folder, 'schemas', file),
+      `${JSON.stringify(generator.createSchema(type), allowMoreFields, 2)}\n`,
+    );
   }
 }
