@@ -55,7 +55,12 @@ packages:
     const self = cluster.nodes[NODES.indexOf(name)]!;
     const addresses = [{ local: self.nets[0]!.addresses[0]!.address, family: 4, prefixLength: 24 }];
     const env = { cluster, self, host: { eth0: { addresses } }, wording: ENGLISH, heard: [], jobs: {} };
-    const health = { words: [], peers: {}, nics: { eth0: { verdict: { health: 'up' }, targets: {} } } };
+    const health = {
+      words: [],
+      peers: {},
+      paths: { 'beta public': { state: 'up' } },
+      nics: { eth0: { verdict: { health: 'up' }, targets: {} } },
+    };
     const document = { version: this.#placement.epoch, placements: { web: this.#placement }, orders: { packages: {} } };
     const node = {
       env: { ...env, incarnation: String(this.now) },
