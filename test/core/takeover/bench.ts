@@ -330,6 +330,7 @@ export class TakeoverBench {
       case 'send-datagram':
       case 'send-serial':
       case 'store':
+      case 'store-default-routes':
       case 'ask-arbiter':
       case 'run-agent':
       case 'run-program':
