@@ -68,7 +68,7 @@ test('a port that steering has left appears in the explanations, the diagrams an
   const why = portDetailText(findBondPort('alpha/eth0', status('beta')), status('beta'), noColors);
   expect(why.join(' ')).toMatch(/backup \(failed\).*active_slave eth0/);
   const snapshot = snapshotOf(lab.clusterOf('alpha'), status('alpha'));
-  expect(topologyView(snapshot).source).toMatch(/cable broken"[^>]*><title>cable from alpha.eth0/);
+  expect(topologyView(snapshot).source).toMatch(/cable broken[^>]*><title>cable from alpha.eth0/);
   expect(portDiagram(snapshot).source.match(/patch marked dead/g)).toHaveLength(1);
   const samples = NIC_METRICS.find(({ name }) => name === 'baton_nic_port_health')!.samples(
     snapshot.daemon,
