@@ -86,7 +86,14 @@ async function serves(baton: string, namespace: Namespace, env: NodeJS.ProcessEn
 }
 
 async function isLean(home: string, packages: string): Promise<void> {
-  expect(readdirSync(join(home, 'dist')).sort()).toEqual(['bundles', 'commit.json', 'drivers', 'shared', 'src']);
+  expect(readdirSync(join(home, 'dist')).sort()).toEqual([
+    'bundles',
+    'commit.json',
+    'drivers',
+    'schemas',
+    'shared',
+    'src',
+  ]);
   expect(readdirSync(join(home, 'dist/src/client'))).toEqual(expect.arrayContaining(['index.js', 'index.d.ts']));
   expect(readdirSync(join(home, 'docs'))).toEqual(expect.arrayContaining(['batond.service', 'baton-gate.service']));
   for (const place of [packages, join(home, 'node_modules')]) expect(existsSync(join(place, 'typescript'))).toBe(false);
