@@ -9,7 +9,7 @@ import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespa
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { Baton, type NotificationMessage } from '../../src/client/index.js';
 import { plainNetwork } from '../bench/network.js';
-import { directoryForSuite } from '../kit/scoped-directory.js';
+import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { poll, waitUntil } from '../kit/wait.js';
 import { REPOSITORY_ROOT } from './project.js';
 
@@ -19,9 +19,10 @@ const reason = kernelLabUnavailableReason();
 const run = promisify(execFile);
 
 describe.skipIf(reason)(`a program that uses the packed package ${reason ?? ''}`, { tags: 'release' }, () => {
-  const project = directoryForSuite('integrator');
+  // The directory is created late, because a suite that is filtered out runs no hook that would remove it.
+  let project: string;
+  let messagesFile: string;
   const lab = new NamespacesLab();
-  const messagesFile = join(project, 'messages');
   const inProject = (file: string, ...args: string[]) => run(file, args, { cwd: project, maxBuffer: 1 << 26 });
 
   function errorsAgainst(schema: string, value: unknown): unknown {
@@ -31,6 +32,8 @@ describe.skipIf(reason)(`a program that uses the packed package ${reason ?? ''}`
   }
 
   beforeAll(async () => {
+    project = createTempDirectory('integrator');
+    messagesFile = join(project, 'messages');
     await run('npm', ['pack', '--silent', '--pack-destination', project], { cwd: REPOSITORY_ROOT });
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
     writeFileSync(messagesFile, '');
@@ -44,6 +47,7 @@ describe.skipIf(reason)(`a program that uses the packed package ${reason ?? ''}`
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
   }, 600_000);
+  afterAll(() => removeDirectory(project));
   afterAll(() => lab.destroy());
 
   test(
