@@ -108,7 +108,7 @@ export interface Trial {
   from: string | null;
   /** The node of the last placement that was seen. */
   placedOn: string | null;
-  /** What still answered during the latest failure. */
+  /** The part of the service that still answered clients during the latest failure. */
   answered: 'other-ports' | 'other-addresses' | 'nothing';
   /** The node that has failed its trial in the present outage, and is avoided already. */
   undoneOn: string | null;

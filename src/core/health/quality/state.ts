@@ -102,7 +102,7 @@ export interface NicQuality {
   targetsLostAt?: Ms;
   /** The start of the latest time in which it had neither polls nor a ping target. */
   aloneSince?: Ms;
-  /** The default gateway, which stands in for a ping target during a peer's test. */
+  /** The default gateway, which is used in place of a ping target during a peer's test. */
   gateway?: { address: string; answeredAt: Ms; missed: number };
   blame: Partial<Record<Direction, Blame>>;
   /** When each finding that still awaits its confirmation was first made. */

@@ -76,13 +76,13 @@ export function many() {
 export function heardRequests(filter: RequestFilter | null) {
   const frames = {
     probe: arpProbe(MAC, '10.1.1.1'),
-    strangerAsks: arpRequest(MAC, '10.1.1.9', '10.1.1.1'),
+    otherHostAsks: arpRequest(MAC, '10.1.1.9', '10.1.1.1'),
     watchedAsks: arpRequest(MAC, '10.1.1.1', '10.1.1.9'),
-    routerAsksStranger: arpRequest(MAC, '10.1.1.254', '10.1.1.9'),
+    routerAsksOtherHost: arpRequest(MAC, '10.1.1.254', '10.1.1.9'),
     routerAsksWatched: arpRequest(MAC, '10.1.1.254', '10.1.1.1'),
     routerAnnounces: gratuitousArpRequest(MAC, '10.1.1.254'),
     reply: arpReply(MAC, '10.1.1.9', BROADCAST, '10.1.1.8'),
-    strangerSolicits: neighborSolicitationFrame(MAC, 'fd00::9', 'fd00::1', BROADCAST),
+    otherHostSolicits: neighborSolicitationFrame(MAC, 'fd00::9', 'fd00::1', BROADCAST),
     watchedSolicits: neighborSolicitationFrame(MAC, 'fd00::1', 'fd00::9', BROADCAST),
     advertisement: unsolicitedAdvertisement(MAC, 'fd00::9', false),
   };
