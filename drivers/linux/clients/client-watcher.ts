@@ -54,6 +54,7 @@ export class ClientWatcher {
   #requestedAt: Ms = 0;
   /** The time from which the attempts of other nodes are reported, or null if they are not. */
   #probedSince: Ms | null = null;
+  #isOff = false;
   #isWritten = false;
   #isModuleLoaded = false;
   #isCounting = false;
@@ -116,8 +117,9 @@ export class ClientWatcher {
     return keys.map(decodePortKey);
   }
 
-  #adopt({ addresses, ports, ignored, unlistedNics = [] }: WatchAction): void {
-    const before = this.#ports;
+  #adopt({ addresses, ports, ignored, unlistedNics = [], isOff }: WatchAction): void {
+    this.#isOff = isOff === true;
+    const before = this.#isOff ? new Map<PortKey, WatchedPort>() : this.#ports;
     this.#addresses = new Set(addresses);
     this.#ignored = ignored;
     this.#unlistedNics = unlistedNics;
@@ -138,6 +140,10 @@ export class ClientWatcher {
     const rules = this.#rules;
     if (!rules?.hasTable() || monotonicMs() < this.#retry.at) return null;
     try {
+      if (this.#isOff) {
+        await this.#remove(rules);
+        return null;
+      }
       const reader = (this.#reader ??= new TrafficReader());
       const isLost = this.#isCounting && !rules.isInstalled();
       if (!rules.isInstalled() || !this.#isWritten) await this.#write(rules, reader);
@@ -163,6 +169,11 @@ export class ClientWatcher {
     this.#isWritten = true;
     const now = monotonicMs();
     for (const watched of this.#ports.values()) watched.countedSince ??= now;
+  }
+
+  async #remove(rules: ClientRulePort): Promise<void> {
+    if (!this.#isWritten) await rules.remove();
+    this.#isWritten = true;
   }
 
   async #readListenersIfDue(traffic: Map<PortKey, PortTraffic>, unwatched: readonly ServicePort[]): Promise<boolean> {

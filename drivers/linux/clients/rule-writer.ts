@@ -40,6 +40,8 @@ export interface ClientRulePort {
   families(): readonly IpFamily[];
   /** Installs the rules if necessary, and updates their lists. Rejects if the kernel refuses. */
   write(lists: ClientLists): Promise<void>;
+  /** Removes the rules until the next write, including those of an earlier run. Rejects if the kernel refuses. */
+  remove(): Promise<void>;
   logFailure(error: unknown): void;
 }
 
@@ -103,6 +105,10 @@ export class ClientRuleWriter {
   /** Removes the rules for good. An earlier version of batond would not adopt a table that has them. */
   async end(): Promise<void> {
     this.#isEnded = true;
+    await this.remove();
+  }
+
+  async remove(): Promise<void> {
     this.#written = null;
     const messages = await this.#removal();
     if (messages.length > 0) await this.#gate.commit(messages);

@@ -65,6 +65,7 @@ export class Gate implements FirewallGateChannel {
     families: () => this.#keeper.clientRules.families,
     write: (lists) =>
       this.#inTurn(() => (this.#keeper.tablesExist ? this.#keeper.clientRules.write(lists) : undefined)),
+    remove: () => this.#inTurn(() => (this.#keeper.tablesExist ? this.#keeper.clientRules.remove() : undefined)),
   };
 
   /**

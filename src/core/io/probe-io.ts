@@ -42,6 +42,8 @@ export type ProbeAction =
       reportsProbed?: true;
       /** The NICs that carry clients although the configuration does not list them. */
       unlistedNics?: string[];
+      /** No package of this node needs its clients counted, so the kernel's rules for that are removed. */
+      isOff?: true;
     }
   /**
    * Sends an echo request from that source address. The kernel routes and filters it like a reply to a client, so `nic`

@@ -38,8 +38,8 @@ export function updateWatch(context: ReachabilityContext): void {
   state.isWatchStale = false;
   const addresses: string[] = [];
   const ranked: ServicePort[][] = [[], [], [], []];
-  for (const probed of probedPackages(env.cluster)) {
-    if (!probed.pkg.nodes.includes(env.self.name)) continue;
+  const ownPackages = probedPackages(env.cluster).filter(({ pkg }) => pkg.nodes.includes(env.self.name));
+  for (const probed of ownPackages) {
     const { active, clients } = state.packages[probed.pkg.name]!;
     const isHere = active?.node === env.self.name;
     if (isHere) addresses.push(...probed.addresses);
@@ -50,12 +50,15 @@ export function updateWatch(context: ReachabilityContext): void {
   // A standby needs the list too, because the first probe of a package that starts can precede the driver's next update.
   const ignored = addresses.length + ports.length === 0 ? [] : clusterAddresses(context);
   const unlistedNics = renamedNics(env, context.health);
+  // A daemon that was killed may have left the rules, so this also applies at the start.
+  const isOff = ownPackages.length === 0 && virtualIps(env.cluster).list.length > 0;
   const watch = {
     addresses,
     ports,
     ignored,
     ...(reportsProbed && { reportsProbed }),
     ...(unlistedNics.length > 0 && { unlistedNics }),
+    ...(isOff && { isOff }),
   };
   if (isDeepEqual(watch, state.watch)) return;
   state.watch = watch;

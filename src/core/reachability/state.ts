@@ -155,6 +155,7 @@ export interface ReachabilityState {
     ignored: string[];
     reportsProbed?: true;
     unlistedNics?: string[];
+    isOff?: true;
   };
   isWatchStale: boolean;
   /** Whether the driver counts clients. */

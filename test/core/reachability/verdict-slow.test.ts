@@ -550,6 +550,17 @@ test('at most eight ports are noted, and a retired one is forgotten with its war
   expect([pair.ports('alpha').length, pair.ports('beta').length, pair.alarms('beta')]).toEqual([7, 7, []]);
 });
 
+test.each([
+  ['reachability: false', true],
+  [`reachability: false, ${TCP}`, true],
+  ['reachability: { ping: false }', false],
+  [TCP, false],
+])('with %s, the counting rules are to be removed: %s', (keys, isOff) => {
+  const watches = started(keys).actions.filter((action) => action.kind === 'watch-clients');
+  expect(watches).not.toEqual([]);
+  for (const watch of watches) expect(watch.isOff ?? false).toBe(isOff);
+});
+
 test('idle ports need no judgment and no action, and an observer connects only once', () => {
   const pair = started(TCP, SERVED);
   pair.run(70);

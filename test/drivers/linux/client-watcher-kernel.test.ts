@@ -299,6 +299,17 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     }
   });
 
+  it('the rules are removed while counting is off, and return when it is on again', async () => {
+    watcher.drainMessages();
+    watcher.send({ kind: 'watch-clients', addresses: [], ports: [], ignored: [], isOff: true });
+    await nextInput(false);
+    expect(node.run('nft', 'list ruleset')).not.toContain('clients_');
+    expect(node.run('nft', 'list set inet baton lease')).toContain('expires');
+    watcher.send(SETTING.watch);
+    await nextInput(true);
+    expect(node.run('nft', 'list ruleset')).toContain('clients_');
+  });
+
   it('the rules are removed at exit, and the lease continues', async () => {
     watcher.send({ kind: 'release' });
     await watcher.next(({ kind }) => kind === 'released');
