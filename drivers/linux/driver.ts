@@ -325,6 +325,7 @@ export class LinuxDriver implements Driver {
       | ProbeInput,
   ): void {
     this.#wake.check();
+    if (input.kind === 'carrier-loss-noticed') return this.#wire.carrier.checkNow(input.nics);
     if (input.kind === 'joined-results') {
       for (const result of input.results.slice(0, -1)) this.#deliver({ ...result, hasMore: true });
       return this.#receive(input.results.at(-1)!);

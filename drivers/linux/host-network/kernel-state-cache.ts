@@ -103,7 +103,7 @@ export class KernelStateCache {
   #routesChanged = true;
   /** Whether any NIC may have changed since the last flush. */
   #touched = true;
-  #hasLostCarrier = false;
+  #carrierLosses: string[] = [];
   /** The last reported MAC addresses of the links that are not monitored, and whether they may have changed since. */
   #otherMacs: string[] = [];
   #areOtherMacsStale = true;
@@ -139,9 +139,9 @@ export class KernelStateCache {
     return this.#touched;
   }
 
-  /** Whether a monitored NIC has lost carrier since the last flush, without having been set down. */
-  get hasUnreportedCarrierLoss(): boolean {
-    return this.#hasLostCarrier;
+  /** The monitored NICs that have lost carrier since the last flush, without having been set down. */
+  get unreportedCarrierLosses(): readonly string[] {
+    return this.#carrierLosses;
   }
 
   /** Marks all cached state as stale. */
@@ -242,7 +242,7 @@ export class KernelStateCache {
     const monitored = this.#byIndex.get(link.ifindex);
     // A NIC that is set down or moved to a VRF loses routes and addresses, some of them without a notification.
     if (monitored && (before?.admin !== link.admin || before.master !== link.master)) markAll(monitored);
-    if (monitored && before?.carrier && !link.carrier && link.admin) this.#hasLostCarrier = true;
+    if (monitored && before?.carrier && !link.carrier && link.admin) this.#carrierLosses.push(monitored.nic);
     this.#resolveName(before?.name);
     this.#resolveName(link.name);
   }
@@ -373,7 +373,7 @@ export class KernelStateCache {
     const otherDefaultRoutes = this.#findOtherDefaultRoutes(present);
     const unlistedAddresses = this.#findUnlistedAddresses(present);
     this.#touched = false;
-    this.#hasLostCarrier = false;
+    this.#carrierLosses = [];
     let changes = this.#collectChanges(new Set(again));
     if (!isDeepEqual(unlistedAddresses, this.#unlistedAddresses))
       changes = { nics: [], missing: [], ...changes, unlistedAddresses };

@@ -7,7 +7,14 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Action, RunDirectoryRecord } from '../../../src/core/action.js';
 import type { Input } from '../../../src/core/input.js';
-import type { MessageFromThread, ThreadPort, MessageToThread } from '../runtime/thread-port.js';
+import type { PriorityLoan } from '../runtime/priority-loan.js';
+import {
+  WorkerPort,
+  type MessageFromThread,
+  type MessageToThread,
+  type ThreadMessageChannel,
+  type ThreadPort,
+} from '../runtime/thread-port.js';
 
 export type NetlinkWorkerAction = Extract<
   Action,
@@ -17,6 +24,8 @@ export type HostChanged = Extract<Input, { kind: 'host-changed' }>;
 export type NetlinkWorkerInput =
   | Extract<Input, { kind: 'started' | 'host-observed' | 'links-read' | 'neighbors-read' }>
   | HostChanged
+  /** Comes before the scan that reports these NICs, so that the engine reads their carrier and decides without waiting. */
+  | { kind: 'carrier-loss-noticed'; nics: string[] }
   /** The results of the changes that `reportWithNext` has joined, in order. */
   | { kind: 'joined-results'; results: HostChanged[] };
 
@@ -54,9 +63,42 @@ export interface NetlinkWorkerConfig {
    * none.
    */
   stateDir?: string;
+  /** The memory of the engine's `PriorityLoan`. Without it, the worker always has normal priority. */
+  priorityLoan?: Int32Array;
 }
 
-export type NetlinkWorkerPort = ThreadPort<NetlinkWorkerAction | WatchedNicsAndAddressesUpdate, NetlinkWorkerInput>;
+type NetlinkWorkerRequest = NetlinkWorkerAction | WatchedNicsAndAddressesUpdate;
+export type NetlinkWorkerPort = ThreadPort<NetlinkWorkerRequest, NetlinkWorkerInput>;
+
+export type ChangeHost = Extract<NetlinkWorkerAction, { kind: 'change-host' }>;
+
+/** A change with more steps copies a large table of routes or neighbors, or moves hundreds of virtual IPs. */
+const SHORT_CHANGE_STEPS_MAX = 200;
+
+export function isLongChange({ steps }: ChangeHost): boolean {
+  return steps.length > SHORT_CHANGE_STEPS_MAX;
+}
+
+/** Returns whether the request is a short interface failover, which is the only change of addresses that has `undo`. */
+export function isUrgent(request: ToNetlinkWorker): boolean {
+  if (request.kind !== 'change-host' || request.undo === undefined || isLongChange(request)) return false;
+  return request.steps.some((step) => step.do === 'add-address');
+}
+
+/** The engine's end of the connection. It gives the worker real-time priority for each urgent request. */
+export class NetlinkWorkerConnection extends WorkerPort<NetlinkWorkerRequest, NetlinkWorkerInput> {
+  readonly #loan: PriorityLoan;
+
+  constructor(port: ThreadMessageChannel<NetlinkWorkerRequest, NetlinkWorkerInput>, loan: PriorityLoan) {
+    super(port);
+    this.#loan = loan;
+  }
+
+  override post(request: NetlinkWorkerRequest): void {
+    if (isUrgent(request)) this.#loan.begin();
+    super.post(request);
+  }
+}
 
 /**
  * Returns whether this action's file write can be skipped, because the next action begins by rewriting the same files.

@@ -11,12 +11,14 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { KernelNetworkChange } from '../../../src/core/action.js';
 import type { Ms, KernelStepFailure } from '../../../src/core/input.js';
-import type {
-  FromNetlinkWorker,
-  HostChanged,
-  NetlinkWorkerAction,
-  NetlinkWorkerConfig,
-  ToNetlinkWorker,
+import {
+  isLongChange,
+  isUrgent,
+  type ChangeHost,
+  type FromNetlinkWorker,
+  type HostChanged,
+  type NetlinkWorkerConfig,
+  type ToNetlinkWorker,
 } from './netlink-worker-port.js';
 import { KernelStateCache } from './kernel-state-cache.js';
 import { LinkReader } from '../link-details/link-reader.js';
@@ -39,15 +41,18 @@ import {
   applyKernelNetworkChange,
   type KernelStepContext,
 } from './step.js';
+import { PriorityLoan } from '../runtime/priority-loan.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 
 /** A burst of netlink notifications causes a single scan, this long after the first notification. */
 const COALESCE_MS: Ms = 1;
 /**
- * A carrier loss is reported without that delay, because clients wait for the interface failover. Further losses within
- * this time are coalesced as usual, because hundreds of NICs can lose carrier together.
+ * The engine is told of a carrier loss at once, because clients wait for the interface failover. Further losses within
+ * this time are left to the scan, because hundreds of NICs can lose carrier together.
  */
 const CARRIER_LOSS_PAUSE_MS: Ms = 100;
+/** The scan after a carrier loss leaves the engine this much time to request the failover, which then goes first. */
+const AFTER_CARRIER_LOSS_MS: Ms = 10;
 /**
  * The delay before the scan that confirms address changes. A failover does not wait for that scan, and an immediate
  * one would slow it down.
@@ -71,11 +76,10 @@ const POLL_SHARE = 5;
 const POLL_NICS_MIN = 2;
 const POLL_NICS_MAX = 40;
 
-type ChangeHost = Extract<NetlinkWorkerAction, { kind: 'change-host' }>;
-
 export class NetlinkWorker {
   readonly #post: (message: FromNetlinkWorker) => void;
   readonly #runDir: string;
+  readonly #loan: PriorityLoan;
   readonly #session = new RtnetlinkSession();
   readonly #monitor: NetlinkMonitor;
   readonly #mirror: KernelStateCache;
@@ -101,6 +105,8 @@ export class NetlinkWorker {
   constructor(data: NetlinkWorkerConfig, post: (message: FromNetlinkWorker) => void, monitorBytes?: number) {
     this.#post = post;
     this.#runDir = data.runDir;
+    this.#loan = new PriorityLoan(data.priorityLoan);
+    if (data.priorityLoan) this.#loan.borrow();
     this.#mirror = new KernelStateCache(this.#session, data);
     this.#linkReader = new LinkReader(this.#session, this.#mirror.links, () => this.#mirror.nics, post);
     const { realServer } = data;
@@ -203,6 +209,15 @@ export class NetlinkWorker {
     this.#joinedChanges.push(last);
     if (last.reportWithNext) return;
     const actions = this.#joinedChanges.splice(0);
+    try {
+      if (actions.some(isLongChange)) this.#loan.suspendFor(() => this.#applyAndReport(actions));
+      else this.#applyAndReport(actions);
+    } finally {
+      for (const action of actions) if (isUrgent(action)) this.#loan.end();
+    }
+  }
+
+  #applyAndReport(actions: readonly ChangeHost[]): void {
     // Pending notifications are read first, because interface names may have changed since the last event loop
     // iteration.
     this.#monitor.drain();
@@ -299,9 +314,11 @@ export class NetlinkWorker {
   }
 
   #scanSoon(): void {
-    if (this.#mirror.hasUnreportedCarrierLoss && monotonicMs() - this.#scanForCarrierLossAt >= CARRIER_LOSS_PAUSE_MS) {
+    const lost = this.#mirror.unreportedCarrierLosses;
+    if (lost.length > 0 && monotonicMs() - this.#scanForCarrierLossAt >= CARRIER_LOSS_PAUSE_MS) {
       this.#scanForCarrierLossAt = monotonicMs();
-      this.#scanAfterQueuedChanges();
+      this.#post({ kind: 'carrier-loss-noticed', nics: [...lost] });
+      this.#scanAfter(AFTER_CARRIER_LOSS_MS);
     }
     if ((!this.#mirror.hasPendingChanges && this.#realServer?.isStale !== true) || this.#scanTimer !== undefined)
       return;
@@ -310,7 +327,7 @@ export class NetlinkWorker {
 
   #scanAfter(ms: Ms): void {
     clearTimeout(this.#scanTimer);
-    this.#scanTimer = setTimeout(() => this.#scanNow(), ms);
+    this.#scanTimer = setTimeout(() => this.#scanUnlessFailoverWaits(), ms);
   }
 
   /**
@@ -318,7 +335,15 @@ export class NetlinkWorker {
    * moves many virtual IPs, and their clients must not wait for a scan.
    */
   #scanAfterQueuedChanges(): void {
-    this.#queuedScan ??= setImmediate(() => this.#scanNow());
+    this.#queuedScan ??= setImmediate(() => {
+      this.#queuedScan = undefined;
+      this.#scanUnlessFailoverWaits();
+    });
+  }
+
+  #scanUnlessFailoverWaits(): void {
+    if (this.#loan.isOpen) this.#scanAfter(COALESCE_MS);
+    else this.#scanNow();
   }
 
   #forceReport(nics: readonly string[]): void {
@@ -332,11 +357,7 @@ export class NetlinkWorker {
     this.#forceReport(again);
     const begin = monotonicMs();
     try {
-      const changes = this.#mirror.flush([...this.#forcedNics]);
-      this.#forcedNics.clear();
-      if (changes) this.#post({ kind: 'host-observed', ...changes });
-      const real = this.#realServer?.takeChangedAddresses();
-      if (real) this.#notifyGate(real);
+      this.#loan.suspendFor(() => this.#scan());
       this.#retryMs = RETRY_MS;
     } catch (error) {
       if (this.#retryMs === RETRY_MAX_MS)
@@ -345,6 +366,14 @@ export class NetlinkWorker {
       this.#retryMs = nextBackOffMs(this.#retryMs, RETRY_MS, RETRY_MAX_MS);
     }
     this.#scanTookMs = monotonicMs() - begin;
+  }
+
+  #scan(): void {
+    const changes = this.#mirror.flush([...this.#forcedNics]);
+    this.#forcedNics.clear();
+    if (changes) this.#post({ kind: 'host-observed', ...changes });
+    const real = this.#realServer?.takeChangedAddresses();
+    if (real) this.#notifyGate(real);
   }
 
   #pollUnnotifiedState(): void {

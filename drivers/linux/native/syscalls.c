@@ -84,11 +84,17 @@ static napi_value set_thread_name(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+static napi_value current_thread_id(napi_env env, napi_callback_info info) {
+  (void)info;
+  return from_int(env, (int)syscall(SYS_gettid));
+}
+
 static napi_value set_scheduler(napi_env env, napi_callback_info info) {
-  ARGUMENTS(2);
+  ARGUMENTS(3);
+  int policy = to_int(env, argv[0]), thread_id = to_int(env, argv[2]);
   struct sched_param param = {.sched_priority = to_int(env, argv[1])};
   /* The system call is made directly, because musl's sched_setscheduler always fails with ENOSYS. */
-  if (syscall(SYS_sched_setscheduler, 0, to_int(env, argv[0]), &param)) return throw_errno(env, "sched_setscheduler", errno);
+  if (syscall(SYS_sched_setscheduler, thread_id, policy, &param)) return throw_errno(env, "sched_setscheduler", errno);
   return NULL;
 }
 
@@ -198,6 +204,7 @@ NAPI_MODULE_INIT() {
       ENTRY("peerCredentials", peer_credentials),
       ENTRY("fillRandomly", fill_randomly),
       ENTRY("setThreadName", set_thread_name),
+      ENTRY("currentThreadId", current_thread_id),
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdogTimeout", set_watchdog),
       ENTRY("watchdogSupport", watchdog_support),

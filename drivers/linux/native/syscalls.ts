@@ -16,8 +16,10 @@ const addon = nativeAddon as {
   readNames: (ifindexes: Int32Array, slab: Uint8Array) => void;
   /** Sets the calling thread's name, as shown by ps and strace. The name is truncated to 15 bytes. */
   setThreadName: (name: string) => void;
-  /** Sets the scheduling policy of the calling thread only. Throws EPERM without CAP_SYS_NICE. */
-  setScheduler: (policy: number, priority: number) => void;
+  /** Returns the kernel's ID of the calling thread. */
+  currentThreadId: () => number;
+  /** Sets the scheduling policy of one thread, which is the calling one for the ID 0. Throws EPERM without CAP_SYS_NICE. */
+  setScheduler: (policy: number, priority: number, threadId: number) => void;
   /**
    * Makes malloc return freed memory to the kernel from now on. Otherwise each of V8's compiler threads would retain a
    * megabyte or two.
@@ -49,7 +51,7 @@ const addon = nativeAddon as {
 };
 
 export const { readBatch, readNames, isAnyDescriptorReady, setWatchdogTimeout } = addon;
-export const { setThreadName, setScheduler, pauseWhenSpinning } = addon;
+export const { setThreadName, currentThreadId, setScheduler, pauseWhenSpinning } = addon;
 export const { makeMallocReleaseFreedMemory, trimMallocArenas, lockOnFault } = addon;
 
 /** Returns the WDIOF flags and the name of the driver. Throws ENOTTY if the file is not a watchdog. */

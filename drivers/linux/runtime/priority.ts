@@ -10,10 +10,21 @@ const REAL_TIME_PRIORITY = 10;
 const SCHED_RESET_ON_FORK = 0x40000000;
 /** This nice value gives a thread nine times the CPU share of a normal thread. */
 const NICE = -10;
+const CALLING_THREAD = 0;
 
 /** Switches the calling thread to SCHED_FIFO. Throws `NodeJS.ErrnoException` without CAP_SYS_NICE. */
 export function enableRealTimeScheduling(): void {
-  setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME_PRIORITY);
+  setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME_PRIORITY, CALLING_THREAD);
+}
+
+/** A worker's real-time priority is just below the engine's. The thread keeps its nice value for when it is normal again. */
+export function trySetWorkerPriority(threadId: number, priority: 'real-time' | 'normal'): void {
+  try {
+    if (priority === 'real-time') setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME_PRIORITY - 1, threadId);
+    else setScheduler(SCHED.other | SCHED_RESET_ON_FORK, 0, threadId);
+  } catch {
+    // Without permission for real-time scheduling, the thread always has normal priority.
+  }
 }
 
 /**
@@ -27,20 +38,20 @@ export function canUseRealTimeScheduling(): boolean {
     return false;
   }
   try {
-    setScheduler(SCHED.other, 0);
+    setScheduler(SCHED.other, 0, CALLING_THREAD);
   } catch {
     // The reset-on-fork flag stays set, because a process that has real-time priority by RLIMIT_RTPRIO alone cannot
     // clear it.
-    setScheduler(SCHED.other | SCHED_RESET_ON_FORK, 0);
+    setScheduler(SCHED.other | SCHED_RESET_ON_FORK, 0, CALLING_THREAD);
   }
   return true;
 }
 
 /**
  * Raises the CPU share of all current and future threads of this process, because libuv's pool syncs the state that
- * outgoing messages wait for, and the netlink worker adds addresses. Neither these threads nor the nftables thread get
- * real-time priority: a thread that waits for nf_tables while a large ruleset is loading spins in the kernel, and would
- * block the engine. This does nothing without CAP_SYS_NICE.
+ * outgoing messages wait for, and the netlink worker adds addresses. Only the netlink worker ever gets real-time priority
+ * too, in `priority-loan.ts`. The nftables thread must not: while a large ruleset is loading, it spins in the kernel, and
+ * would block the engine. This does nothing without CAP_SYS_NICE.
  */
 export function raiseProcessPriority(): void {
   for (const task of readdirSync('/proc/self/task')) {

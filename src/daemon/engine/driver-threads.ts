@@ -7,11 +7,13 @@ import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { GateConfig, FirewallGateChannel } from '../../../drivers/linux/gate/gate-port.js';
 import { LeftoverGateRemover } from '../../../drivers/linux/gate/leftover-gate.js';
 import { Gate } from '../../../drivers/linux/gate/gate.js';
-import type {
-  NetlinkWorkerConfig,
-  NetlinkWorkerPort,
+import {
+  NetlinkWorkerConnection,
+  type NetlinkWorkerConfig,
+  type NetlinkWorkerPort,
 } from '../../../drivers/linux/host-network/netlink-worker-port.js';
 import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial/serial-port.js';
+import { PriorityLoan } from '../../../drivers/linux/runtime/priority-loan.js';
 import { WorkerPort } from '../../../drivers/linux/runtime/thread-port.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
@@ -43,10 +45,11 @@ export function startDriverThreads(
 ): DriverThreads {
   const { cluster } = settings;
   const line = usesGate(cluster) && !settings.shadow ? new MessageChannel() : null;
-  const workerConfig = netlinkWorkerConfig(settings, self);
+  const loan = new PriorityLoan();
+  const workerConfig = { ...netlinkWorkerConfig(settings, self), priorityLoan: loan.memory };
   if (line) workerConfig.realServer = { floating: possibleRealServerAddresses(cluster), gate: line.port1 };
   netlinkWorkerPort.postMessage(workerConfig, line ? [line.port1] : []);
-  const threads: DriverThreads = { netlinkWorker: new WorkerPort(netlinkWorkerPort) };
+  const threads: DriverThreads = { netlinkWorker: new NetlinkWorkerConnection(netlinkWorkerPort, loan) };
   if (!usesGate(cluster) && !settings.shadow) threads.gate = new LeftoverGateRemover();
   if (line) {
     const gate = (threads.gate = new Gate({ ...gateConfig(cluster, self), ungated: settings.inherited ?? [] }));

@@ -1,11 +1,13 @@
 /** Tests the netlink worker thread on the real kernel, with a new network namespace for each test. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type * as cases from './inside/netlink-worker-cases.js';
+import type { failoverDuringScan } from './inside/priority-loan.js';
 import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/netlink-worker-cases.ts', import.meta.url);
 const foreignTables = new URL('./inside/foreign-tables.ts', import.meta.url);
 const localRoutes = new URL('./inside/local-routes.ts', import.meta.url);
+const priorityLoan = new URL('./inside/priority-loan.ts', import.meta.url);
 type Cases = typeof cases;
 
 /** Each test starts one or two processes, which transpile the modules that they load. */
@@ -183,6 +185,25 @@ describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)'
 
   it('the netlink worker rereads all state after netlink notifications were lost', async () => {
     expect(await call('overflow')).toBe(603);
+  });
+
+  it('the netlink worker has real-time priority for a short interface failover only, and never keeps it', async () => {
+    expect(await ns.call(priorityLoan, 'kindsOfChange')).toEqual({
+      failover: { whenSent: 'real-time', afterwards: 'nice -10', hasFailed: false },
+      failedFailover: { whenSent: 'real-time', afterwards: 'nice -10', hasFailed: true },
+      failoverWithManyRoutes: { whenSent: 'nice -10', afterwards: 'nice -10', hasFailed: false },
+      virtualIp: { whenSent: 'nice -10', afterwards: 'nice -10', hasFailed: false },
+    });
+  });
+
+  it('a cable that is pulled during the scan of a large routing table does not raise the priority of the scan', async () => {
+    type Result = Awaited<ReturnType<typeof failoverDuringScan>>;
+    const result = await ns.call<Result>(priorityLoan, 'failoverDuringScan', 100_000);
+    expect(result).toMatchObject({ afterwards: 'nice -10', hasFailed: false });
+    expect(result.standby).toContain('10.7.0.1/24');
+    // The worker has the priority for a moment between two scans.
+    expect(result.samples).toBeGreaterThan(10);
+    expect(result.realTime).toBeLessThan(result.samples / 2);
   });
 
   it('an interface failover succeeds while 300 links are being deleted', async () => {

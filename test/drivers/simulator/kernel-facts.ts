@@ -1,7 +1,7 @@
 /**
  * A table of how the Linux kernel handles addresses and routes. Each row has operations in `ip` syntax, the errno of
  * each one that fails, and the resulting state of the host. The same rows run on the simulated kernel and on the real
- * one. The sources are docs/reference/internals/decisions.md and the kernel functions named in the rows.
+ * one. The sources are the kernel functions named in the rows.
  *
  * The host has eth0 and eth1, both up and with carrier. `cable eth0 out` removes the carrier.
  */

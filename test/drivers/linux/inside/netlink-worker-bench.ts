@@ -3,11 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Address, NicObservation, Route } from '../../../../src/core/input.js';
-import type {
-  FromNetlinkWorker,
-  NetlinkWorkerConfig,
-  ToNetlinkWorker,
+import {
+  NetlinkWorkerConnection,
+  type FromNetlinkWorker,
+  type NetlinkWorkerConfig,
+  type ToNetlinkWorker,
 } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
+import { PriorityLoan } from '../../../../drivers/linux/runtime/priority-loan.js';
 import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/host/settings.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 
@@ -19,6 +21,7 @@ type TimedMessage = FromNetlinkWorker & { at: number };
 export class NetlinkWorkerBench {
   readonly runDir: string;
   readonly said: TimedMessage[] = [];
+  readonly loan = new PriorityLoan();
   readonly worker: Worker;
   readonly port: MessagePort;
   #wake: () => void = () => undefined;
@@ -29,7 +32,14 @@ export class NetlinkWorkerBench {
     const program = new URL('../../../../drivers/linux/host-network/netlink-worker.js', import.meta.url);
     this.worker = new Worker(program, { workerData: port2, transferList: [port2] });
     this.port = port1;
-    port1.postMessage({ nics, peers, settings: [...OBSERVED_SYSCTLS], runDir } satisfies NetlinkWorkerConfig);
+    const priorityLoan = this.loan.memory;
+    port1.postMessage({
+      nics,
+      peers,
+      settings: [...OBSERVED_SYSCTLS],
+      runDir,
+      priorityLoan,
+    } satisfies NetlinkWorkerConfig);
     port1.on('message', (message: FromNetlinkWorker) => {
       this.said.push({ ...message, at: performance.now() });
       this.#wake();
@@ -94,7 +104,8 @@ export class NetlinkWorkerBench {
     record?: { switch?: unknown; ledger?: unknown },
   ) {
     const begin = performance.now();
-    this.post({ kind: 'change-host', id, steps, ...(undo && { undo }), ...(record && { record }) });
+    const connection = new NetlinkWorkerConnection(this.port, this.loan);
+    connection.post({ kind: 'change-host', id, steps, ...(undo && { undo }), ...(record && { record }) });
     const said = await this.until((each) => each.kind === 'host-changed' && each.id === id && each);
     return { said, tookMs: said.at - begin };
   }

@@ -146,7 +146,7 @@ export async function carrierLossWithoutTimers() {
   const realSetTimeout = setTimeout;
   Object.assign(globalThis, { setTimeout: () => realSetTimeout(() => undefined, 60_000) });
   new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (said) => {
-    if (said.kind === 'host-observed') isReported = said.nics[0]?.carrier === false;
+    if (said.kind === 'carrier-loss-noticed') isReported = said.nics.includes('eth0');
   });
   ip('link set p-eth0 down');
   for (let i = 0; i < 500 && !isReported; i++) await new Promise((resolve) => realSetTimeout(resolve, 10));
