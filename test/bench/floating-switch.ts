@@ -5,11 +5,13 @@
  * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
  * interface failover, which is the one that users normally get.
  */
+import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mountSmallStateDisk } from '../../drivers/namespaces/disk.js';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { waitUntil } from '../kit/wait.js';
+import { buildRelease, RELEASES, type Release } from '../release.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
 import {
   advertIntervalSeconds,
@@ -31,7 +33,9 @@ import { formatSpread, formatBenchTable } from './table.js';
 import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
-const PROGRAMS = ['baton', 'keepalived'] as const;
+const GROUPS = ['baton', 'delayed', 'release', 'keepalived'] as const;
+const LAST_RELEASE = RELEASES.at(-1)!;
+const BUSY_LOOPS = 16;
 /** The virtual IPs of a dual-stack `standbyNetwork`. */
 const FLOATING = [floatingAddresses(1)[0]!, 'fd77::100'] as const;
 const NODES = ['alpha', 'beta'];
@@ -47,15 +51,24 @@ interface Outages {
 interface CarrierCase {
   name: string;
   cards: 'plain' | 'physical';
+  /** The release of baton to run instead of this version. */
+  release?: Release;
+  /** Whether busy loops compete for the processors during the failover. */
+  isBusy?: true;
   /** Seconds between keepalived's advertisements. Absent in a case that measures baton. */
   advertisementS?: number;
   keepalived?: Partial<KeepalivedNodeOptions>;
 }
 
-const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
+const CASES: Record<(typeof GROUPS)[number], CarrierCase[]> = {
   baton: [
-    { name: 'baton, carrier event delivered at once', cards: 'plain' },
-    { name: 'baton, carrier event delayed by the kernel', cards: 'physical' },
+    { name: 'baton, idle host', cards: 'plain' },
+    { name: `baton, ${BUSY_LOOPS} busy loops`, cards: 'plain', isBusy: true },
+  ],
+  delayed: [{ name: 'baton, carrier event delayed by the kernel', cards: 'physical' }],
+  release: [
+    { name: `baton ${LAST_RELEASE}, idle host`, cards: 'plain', release: LAST_RELEASE },
+    { name: `baton ${LAST_RELEASE}, ${BUSY_LOOPS} busy loops`, cards: 'plain', release: LAST_RELEASE, isBusy: true },
   ],
   keepalived: [
     {
@@ -73,13 +86,23 @@ const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
   ],
 };
 
+/** The loops run in alpha's namespace, so that the lab ends them when it is destroyed. */
+function startBusyLoops(lab: NamespacesLab): void {
+  for (let i = 0; i < BUSY_LOOPS; i++)
+    spawn('ip', ['netns', 'exec', lab.namespaceOf('alpha'), 'sh', '-c', 'while :; do :; done'], { stdio: 'ignore' });
+}
+
 /** Cuts the primary interface of alpha, waits for the failover and returns the client's longest gaps. */
 async function cutPrimary(
   lab: NamespacesLab,
-  { cards }: CarrierCase,
+  { cards, isBusy }: CarrierCase,
   hasFailedOver: (since: number) => boolean,
 ): Promise<Outages> {
   await waitUntilAddressesStable(lab, FLOATING);
+  if (isBusy) {
+    startBusyLoops(lab);
+    await sleep(500);
+  }
   if (cards === 'physical') await provokeCarrierEventDelay(lab);
   // Without a random delay, every run would cut the link in the same phase of the daemon's timers.
   else await sleep(Math.random() * 1000);
@@ -99,6 +122,7 @@ async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<Out
   for (const node of NODES) {
     // An interface failover first writes to the run directory, which is in memory on a real host (/run).
     await mountSmallStateDisk(lab.pathOf(node, 'run'));
+    if (bench.release) lab.install(node, buildRelease(bench.release));
     await lab.startDaemon(node);
   }
   await waitUntil(
@@ -133,16 +157,16 @@ async function measureOnce(bench: CarrierCase): Promise<Outages> {
 }
 
 export const floatingSwitchBench: Bench = {
-  usage: `[--runs N] [--only ${PROGRAMS.join(',')}] [--json]`,
+  usage: `[--runs N] [--only ${GROUPS.join(',')}] [--json]`,
   async run(words, say) {
     const options = parseBenchOptions(words, OPTIONS);
     const runs = parseCountOption('runs', options.runs, 9);
-    const programs = parseChoiceOption('only', options.only, PROGRAMS);
-    const refusal = programs.includes('keepalived') ? whyKeepalivedUnavailable() : null;
+    const groups = parseChoiceOption('only', options.only, GROUPS);
+    const refusal = groups.includes('keepalived') ? whyKeepalivedUnavailable() : null;
     if (refusal !== null) throw new UsageError(refusal);
 
-    const cases = programs
-      .flatMap((program) => CASES[program])
+    const cases = groups
+      .flatMap((group) => CASES[group])
       .map((bench) => ({ ...bench, outagesMs: [] as number[], ipv6OutagesMs: [] as number[] }));
     const missed: string[] = [];
     for (let run = 1; run <= runs; run++)

@@ -22,6 +22,7 @@ import { startBenchLab, destroyLab } from './outage.js';
 import { findProgramPids } from './steadiness.js';
 import { formatSpread, formatBenchTable } from './table.js';
 import { takeoverTimings, waitUntilAddressesStable } from './takeover.js';
+import { startUnrelatedRequests } from './unrelated-requests.js';
 
 const OPTIONS = {
   runs: { type: 'string' },
@@ -41,6 +42,7 @@ const EMPTY = fileURLToPath(new URL('../../../test/bench/empty-daemon.cjs', impo
 const IN_A_ROW = 10;
 const STARTS_WITHIN_MS = 30_000;
 const RESTART = 'a restart';
+const BUSY_LAN = 'standby interface, IPv4 and IPv6, 1,000 unrelated requests a second';
 
 const CPU_PERCENT = 2;
 const MEMORY_MB = 50;
@@ -53,7 +55,8 @@ type Program = 'baton' | 'keepalived';
 type SetUp =
   | 'one interface, IPv4'
   | 'one interface, IPv4, timing for virtual machines'
-  | 'standby interface, IPv4 and IPv6';
+  | 'standby interface, IPv4 and IPv6'
+  | typeof BUSY_LAN;
 
 interface IdleCost {
   program: Program;
@@ -220,6 +223,7 @@ async function measureKeepalived(plan: Plan): Promise<IdleCost[]> {
 async function measureSetUp(setUp: SetUp, network: Scenario, plan: Plan): Promise<IdleCost[]> {
   const lab = await startBenchLab(network, true);
   try {
+    if (setUp === BUSY_LAN) startUnrelatedRequests(lab.namespaceOf('client'));
     return await measureIdle(lab, 'baton', setUp, plan);
   } finally {
     await destroyLab(lab);
@@ -238,6 +242,7 @@ async function measure(plan: Plan, say: (line: string) => void): Promise<Costs> 
         plan,
       ),
       measureSetUp('standby interface, IPv4 and IPv6', standbyNetwork('plain', 'dual-stack'), plan),
+      measureSetUp(BUSY_LAN, standbyNetwork('plain', 'dual-stack'), plan),
       measureKeepalived(plan),
     ]);
     say('idle: measured');

@@ -23,7 +23,8 @@ const DEFAULT_ADVERT_INTERVAL_S = 1;
 type Host = keyof typeof HOSTS | 'switch';
 
 export class ThroughputSite {
-  readonly program: 'baton' | 'keepalived';
+  /** `uncounted` is baton with `reachability: false`. */
+  readonly program: 'baton' | 'uncounted' | 'keepalived';
   readonly #folder = createTempDirectory('throughput');
   readonly #namespaces: string[] = [];
 
@@ -45,8 +46,8 @@ export class ThroughputSite {
       this.#ip(host, `address add ${address}/24 dev eth0`);
       this.#ip(host, 'link set eth0 up');
     }
-    if (this.program === 'baton') this.#startBaton();
-    else this.#startKeepalived();
+    if (this.program === 'keepalived') this.#startKeepalived();
+    else this.#startBaton();
     await waitUntil(`${this.program} adds the virtual IP`, () => this.#ip('alpha', 'address').includes(VIRTUAL_IP));
   }
 
@@ -78,6 +79,7 @@ export class ThroughputSite {
   }
 
   #startBaton(): void {
+    const counting = this.program === 'baton' ? { ports: [80, '53/udp'] } : { reachability: false };
     const cluster = {
       cluster: 'bench',
       key: this.write('key', randomBytes(32).toString('hex')),
@@ -87,7 +89,7 @@ export class ThroughputSite {
         NODES.map((node) => [node, { public: { primary: 'eth0', address: `${HOSTS[node]}/24` } }]),
       ),
       packages: {
-        web: { nodes: ['alpha'], ports: [80, '53/udp'], resources: [{ address: VIRTUAL_IP, net: 'public' }] },
+        web: { nodes: ['alpha'], ...counting, resources: [{ address: VIRTUAL_IP, net: 'public' }] },
       },
     };
     const baton = fileURLToPath(new URL('bin/baton.js', packageRoot()));

@@ -1,6 +1,6 @@
 /**
- * Measures how many requests a saturated service answers behind baton and behind keepalived. Both sites run throughout,
- * and take turns in runs of a fixed length, so that other load affects them alike.
+ * Measures how many requests a saturated service answers behind baton, with and without its counting of clients, and behind
+ * keepalived. All sites run throughout, and take turns in runs of a fixed length, so that other load affects them alike.
  */
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -67,8 +67,8 @@ const SERVICES = {
 } satisfies Record<string, Service>;
 const NAMES = Object.keys(SERVICES) as (keyof typeof SERVICES)[];
 
-/** The answers per second in each run, and baton's share in each pair of runs. */
-type Rates = Record<ThroughputSite['program'] | 'percent', number[]>;
+/** The answers per second in each run, and baton's shares in each round of runs. */
+type Rates = Record<ThroughputSite['program'] | 'percent' | 'uncountedPercent', number[]>;
 
 const onCore = (core: number, command: string[]): string[] => ['taskset', '-c', String(core), ...command];
 
@@ -94,8 +94,11 @@ export const throughputBench: Bench = {
     const names = parseChoiceOption('only', options.only, NAMES);
     const refusal = whyUnavailable();
     if (refusal !== null) throw new UsageError(refusal);
-    const sites = [new ThroughputSite('baton'), new ThroughputSite('keepalived')];
-    const results = names.map((name) => ({ name, rates: { baton: [], keepalived: [], percent: [] } as Rates }));
+    const sites = [new ThroughputSite('baton'), new ThroughputSite('keepalived'), new ThroughputSite('uncounted')];
+    const results = names.map((name) => ({
+      name,
+      rates: { baton: [], uncounted: [], keepalived: [], percent: [], uncountedPercent: [] } as Rates,
+    }));
     try {
       for (const site of sites) {
         activeLabs.add(site);
@@ -109,6 +112,7 @@ export const throughputBench: Bench = {
           for (const site of run % 2 === 0 ? sites : sites.toReversed())
             rates[site.program].push(await measureRate(site, SERVICES[name], seconds));
           rates.percent.push((100 * rates.baton[run]!) / rates.keepalived[run]!);
+          rates.uncountedPercent.push((100 * rates.uncounted[run]!) / rates.keepalived[run]!);
           log(`${name}, run ${run + 1} of ${runs}: ${rates.percent[run]!.toFixed(0)}%`);
         }
     } finally {
@@ -119,12 +123,14 @@ export const throughputBench: Bench = {
     }
     const rows = results.map(({ name, rates }) => [
       name,
-      ...[rates.baton, rates.keepalived, rates.percent].map((values) => formatSpread(values, 0)),
+      ...[rates.baton, rates.keepalived, rates.percent, rates.uncountedPercent].map((values) =>
+        formatSpread(values, 0),
+      ),
     ]);
     return {
       figures: { throughput: results },
       text: formatBenchTable([
-        ['service', 'baton (answers/s)', 'keepalived (answers/s)', "baton's share (%)"],
+        ['service', 'baton (answers/s)', 'keepalived (answers/s)', "baton's share (%)", 'without counting (%)'],
         ...rows,
       ]),
       missed: results.flatMap(({ name, rates }) => {
