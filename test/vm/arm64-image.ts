@@ -16,6 +16,7 @@ const MODULES = [
 const HOME = 'usr/lib/baton/unpacked';
 /** The test runs inside the package's directory, so that it imports the package's own modules. */
 const TEST_FILES = [
+  'kit/compiled.js',
   'kit/namespace.js',
   'kit/wait.js',
   'vm/guest/arm64.js',
