@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 
 /**
- * Sends 1,000 requests a second. Half of them come from the namespace's own addresses, which are those of the router, and
+ * Sends 1,000 requests a second. Half of them come from the namespace's own addresses, which belong to the router, and
  * a quarter are neighbor solicitations.
  */
 const SENDER = `import itertools, socket, struct, time

@@ -40,7 +40,7 @@ export interface ClientRulePort {
   families(): readonly IpFamily[];
   /** Installs the rules if necessary, and updates their lists. Rejects if the kernel refuses. */
   write(lists: ClientLists): Promise<void>;
-  /** Removes the rules until the next write, including those of an earlier run. Rejects if the kernel refuses. */
+  /** Removes the rules until the next write, even if an earlier run installed them. Rejects if the kernel refuses. */
   remove(): Promise<void>;
   logFailure(error: unknown): void;
 }

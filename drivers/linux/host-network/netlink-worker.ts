@@ -47,7 +47,7 @@ import { monotonicMs } from '../runtime/wake-timer.js';
 /** A burst of netlink notifications causes a single scan, this long after the first notification. */
 const COALESCE_MS: Ms = 1;
 /**
- * The engine is told of a carrier loss at once, because clients wait for the interface failover. Further losses within
+ * The worker reports a carrier loss at once, because clients wait for the interface failover. Later losses within
  * this time are left to the scan, because hundreds of NICs can lose carrier together.
  */
 const CARRIER_LOSS_PAUSE_MS: Ms = 100;
