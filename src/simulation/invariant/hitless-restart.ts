@@ -20,6 +20,8 @@ interface ServedAddress {
   endsAt: Ms;
   powerLosses: number;
   machine: Node;
+  /** Whether the kernel listed the address before one of the node's own IPv4 addresses at the daemon's last input. */
+  precedesOwnAddress: boolean;
 }
 
 /**
@@ -32,6 +34,8 @@ interface ServedAddress {
  *   none under the old file.
  * - An address with its own MAC may leave a NIC that its network has failed over from. A MAC is never sent from two
  *   ports (rule S8), so it is removed from one NIC before it is tested on the other.
+ * - An IPv4 address that precedes one of the node's own is removed and added again, with or without a restart. It would
+ *   otherwise be the source address of the node's connections.
  */
 export class HitlessRestartInvariant implements Invariant {
   readonly name = 'S13';
@@ -70,12 +74,15 @@ export class HitlessRestartInvariant implements Invariant {
       const { nodeTimeoutMs, marginMs } = machine.cluster.timing;
       const knownMs = Math.min(host.leaseLeftMs, nodeTimeoutMs - marginMs);
       const endsAt = this.#facts.now() + knownMs - ROUNDING_MS;
-      this.#kept.set(key, { floating, endsAt, powerLosses: host.powerLosses, machine });
+      this.#kept.set(key, { floating, endsAt, powerLosses: host.powerLosses, machine, precedesOwnAddress: false });
     }
   }
 
   stepped(node: string, _input: Input, actions: readonly Action[]): void {
     if (this.#kept.size === 0) return;
+    for (const [key, kept] of this.#kept)
+      if (key.startsWith(`${node} `))
+        kept.precedesOwnAddress = this.#precedesOwnAddress(node, kept.floating.prefix.address);
     for (const action of actions) {
       if (action.kind !== 'run-program' || action.run.does === 'monitor') continue;
       for (const { prefix } of floatingAddressesOfPackage(this.#facts.cluster, action.run.package))
@@ -104,8 +111,8 @@ export class HitlessRestartInvariant implements Invariant {
   made(node: string, step: KernelNetworkChange): void {
     if (step.do !== 'delete-address') return;
     const { local } = step.address;
-    const isOff = ({ floating }: ServedAddress): boolean =>
-      !this.#owns(node, local) && !this.#mustLeaveNic(node, step.nic, floating);
+    const isOff = ({ floating, precedesOwnAddress }: ServedAddress): boolean =>
+      !this.#owns(node, local) && !precedesOwnAddress && !this.#mustLeaveNic(node, step.nic, floating);
     this.#end(node, local, `removed ${local}`, isOff);
   }
 
@@ -155,6 +162,15 @@ export class HitlessRestartInvariant implements Invariant {
   #mustLeaveNic(node: string, nic: string, { net, mac }: FloatingAddress): boolean {
     const to = this.#switchedTo.get(this.#netKey(node, net));
     return to !== undefined && mac !== undefined && nic !== to && nic !== macvlanName(to, mac);
+  }
+
+  #precedesOwnAddress(node: string, address: string): boolean {
+    for (const { addresses } of this.#facts.host(node).nics()) {
+      const order = addresses.filter(({ family }) => family === 4).map(({ local }) => local);
+      const position = order.indexOf(address);
+      if (position >= 0) return order.slice(position + 1).some((later) => !this.#facts.floating.includes(later));
+    }
+    return false;
   }
 
   #owns(node: string, address: string, isOurs: (address: Address) => boolean = () => true): boolean {

@@ -147,6 +147,22 @@ describe('S13 restart is hitless', () => {
   });
 
   it.each([
+    ['before the own address', [FLOATING, '10.77.0.1'], 0],
+    ['after the own address', ['10.77.0.1', FLOATING], 1],
+    ['before only an IPv6 address', ['10.77.0.1', FLOATING, 'fd77::1'], 1],
+  ])(
+    "S13: a restarted daemon may remove a virtual IP only to put it behind the node's own address (found %s, seed 227638932)",
+    (_, order, violations) => {
+      const { facts, rule, alpha } = fixture();
+      alpha.on['eth0'] = order.map((local) => ({ ...fakeAddress(local), family: local.includes(':') ? 6 : 4 }));
+      rule.stepped('alpha', startedInput(), []);
+      alpha.on['eth0'] = alpha.on['eth0'].filter(({ local }) => local !== FLOATING);
+      rule.made('alpha', { do: 'delete-address', nic: 'eth0', address: fakeAddress(FLOATING) });
+      expect(facts.violations).toHaveLength(violations);
+    },
+  );
+
+  it.each([
     // With a margin of 20 ms, the daemon releases after 280 ms whatever it cannot know to be under a lease.
     ['{ poll: 600ms, heartbeat: 50ms, nodeTimeout: 300ms, margin: 20ms }', 281, 0],
     ['{ poll: 600ms, heartbeat: 50ms, nodeTimeout: 300ms, margin: 20ms }', 260, 1],
