@@ -78,7 +78,7 @@ export function recoveredWording(
     isCausedByGate && `The outage that baton's gate caused has ended after ${formatTimeSpan(first.totalMs)}`,
     outages.length > 1 && `The outage of ${namesOf(outages)} has ended`,
     first.past === undefined ? presentStateSubject(status, first) : endedText(status, first),
-    outages.length > 0 ? `The outage of ${first.package} has ended` : first.over,
+    outages.length > 0 ? `The outage of ${first.package} has ended` : (first.over ?? 'The incident is closed'),
   ];
   const remains = open.length === 0 ? '' : ` Not yet resolved: ${listText(open.map(({ text }) => text))}`;
   return {
@@ -92,7 +92,7 @@ export function recoveredWording(
 /** An event such as a failover has no end, and repeating it would describe a state that may have passed. */
 function presentStateSubject(status: NodeStatus, { package: name, subject, event }: IncidentMember): string {
   const served = name ? servedText(status, name) : undefined;
-  return served?.replace(/\.$/, '') ?? `The incident is closed (it began with: ${subject ?? event})`;
+  return served?.replace(/\.$/, '') ?? `Incident closed (it began with: ${subject ?? event})`;
 }
 
 function endedText(status: NodeStatus, member: IncidentMember): string {

@@ -25,3 +25,21 @@ test('the closing message of a failover names the node that serves now, not the 
   } as unknown as IncidentMember;
   expect(recoveredWording(status, [move], [move]).subject).toBe('vip (10.77.0.100) is being served by alpha');
 });
+
+test.each([
+  ['eth0 to eth1', 'Incident closed (it began with: alpha failed over from eth0 to eth1)'],
+  ['enp129s0f0np0 to enp129s0f1np1', 'The incident is closed'],
+])('the closing message of a failover from %s has a subject that is not cut off', (nics, expected) => {
+  const status = upgradeStatus({ ...emptyNodeStatus, cluster: 'shop' });
+  const subject = `alpha failed over from ${nics}`;
+  const failover = {
+    event: 'nic-failed-over',
+    subject,
+    text: subject,
+    times: 1,
+    goneAt: 1,
+  } as unknown as IncidentMember;
+  const wording = recoveredWording(status, [failover], [failover]);
+  expect(wording.subject).toBe(expected);
+  expect(wording.text).toContain(subject);
+});
