@@ -49,16 +49,20 @@ test.each(['import', 'why', 'package move'])(
   (words) => {
     const env = { ...process.env, BATON_RUN_DIR: directoryForTest('piped') };
     const input = 'authentication {\n  auth_pass secret\n}\n';
-    const run = spawnSync('sh', ['-c', `cat | ${process.execPath} bin/baton.js ${words}`], {
-      encoding: 'utf8',
-      env,
-      input,
-    });
+    // On a busy machine, oclif's 10 ms can pass before it has read the pipe. It then reports a missing argument.
+    let run;
+    let attempts = 0;
+    do {
+      run = spawnSync('sh', ['-c', `cat | ${process.execPath} bin/baton.js ${words}`], {
+        encoding: 'utf8',
+        env,
+        input,
+      });
+      expect(run.stdout + run.stderr).not.toContain('secret');
+      expect(run.status).toBe(2);
+    } while (/Missing \d required arg/.test(run.stderr) && ++attempts < 50);
     expect(run.stderr).toContain('standard input has several lines');
-    expect(run.stdout + run.stderr).not.toContain('secret');
-    expect(run.status).toBe(2);
   },
-  60_000,
 );
 
 test.each([
