@@ -17,6 +17,7 @@ import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulat
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { simulatorFlags } from '../../other-node.js';
 import {
   buildRelease,
   SELECTED_RELEASES,
@@ -61,7 +62,8 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
     for (const { file, text } of sample) writeFileSync(join(folder, file), text);
     const files = sample.map(({ file }) => join(folder, file));
     const baton = release === null ? 'bin/baton.js' : buildRelease(release);
-    await promisify(execFile)(process.execPath, [baton, 'scenario', 'run', ...files, '--quiet', '--record', folder]);
+    const words = [baton, 'scenario', 'run', ...files, '--quiet', '--record', folder];
+    await promisify(execFile)(process.execPath, [...simulatorFlags(), ...words]);
   }, RECORDING_TIMEOUT_MS);
   afterAll(() => removeDirectory(folder));
 
