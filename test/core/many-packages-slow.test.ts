@@ -25,11 +25,12 @@ beforeAll(async () => {
   await lab.build(network);
   for (const daemon of lab.network.daemons.values()) daemon.start();
   lab.begin();
+  await lab.runUntil(lab.now() + 5000);
 });
 afterAll(() => lab.destroy());
 
 test('all packages start, and their results are evaluated in a few batches', async () => {
-  expect(await runningAfter(5000, 'alpha')).toHaveLength(COUNT);
+  expect(await runningAfter(0, 'alpha')).toHaveLength(COUNT);
   expect(evaluatedResults).toBeLessThan(20);
 });
 
