@@ -38,7 +38,10 @@ describe.skipIf(reason)(`a program that uses the packed package ${reason ?? ''}`
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
     writeFileSync(messagesFile, '');
     const tarball = readdirSync(project).find((name) => name.endsWith('.tgz'))!;
-    await inProject('npm', 'install', '--ignore-scripts', '--omit=optional', '--prefer-offline', `./${tarball}`);
+    await run('npm', ['install', '--ignore-scripts', '--omit=optional', '--prefer-offline', `./${tarball}`], {
+      cwd: project,
+      env: { ...process.env, NODE_EXTRA_CA_CERTS: process.env['BATON_DOWNLOAD_CA_CERTS'] },
+    });
     const notify = [{ exec: ['/bin/sh', '-c', `{ cat; echo; } >> ${messagesFile}`], severity: 'info' }];
     const packages = { web: { nodes: NODES, resources: [{ address: ADDRESS, net: 'public' }] } };
     await lab.build(
