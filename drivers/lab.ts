@@ -5,7 +5,7 @@
  */
 import type { Fault, Scenario } from './scenario/scenario.js';
 import type { Ms } from '../src/core/input.js';
-import type { JournalEntry, NodeStatus } from '../src/core/status.js';
+import type { BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
 
 /** The actual contents of one node's kernel tables, regardless of what its daemon believes. */
 export interface NodeKernelState {
@@ -145,6 +145,8 @@ export interface ScenarioTestEnvironment {
   programs(node: string, name: string): Promise<number>;
   /** Returns the node's status, or null if its daemon does not answer. */
   status(node: string): Promise<NodeStatus | null>;
+  /** Returns a part of the status, which the simulator builds much faster than the whole. */
+  briefStatus(node: string): Promise<BriefStatus | null>;
   /** Returns the event log entries of all nodes so far, sorted by time. `at` is in scenario time. */
   journal(): (JournalEntry & { node: string })[];
   probes(): ClientProbeReport[];

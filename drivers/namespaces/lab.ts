@@ -15,7 +15,7 @@ import { faultsOnBondPorts, scenarioFaults } from '../scenario/scenario-faults.j
 import { withStandIns } from '../scenario/stand-ins.js';
 import { LabIsolation } from './isolation.js';
 import { installLaterFile } from './later-file.js';
-import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
+import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
   ObservedAnnouncement,
   CommandResult,
@@ -575,6 +575,10 @@ export class NamespacesLab implements ScenarioTestEnvironment {
 
   status(node: string): Promise<NodeStatus | null> {
     return this.#daemon(node).status();
+  }
+
+  briefStatus(node: string): Promise<BriefStatus | null> {
+    return this.status(node);
   }
 
   journal(): (JournalEntry & { node: string })[] {

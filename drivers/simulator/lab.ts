@@ -14,7 +14,7 @@ import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
 import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { Ms, Route } from '../../src/core/input.js';
-import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
+import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
 import type {
   ObservedAnnouncement,
@@ -429,6 +429,11 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   async status(node: string): Promise<NodeStatus | null> {
     this.#settle();
     return this.#daemon(node).status();
+  }
+
+  async briefStatus(node: string): Promise<BriefStatus | null> {
+    this.#settle();
+    return this.#daemon(node).briefStatus();
   }
 
   journal(): (JournalEntry & { node: string })[] {

@@ -34,7 +34,7 @@ import { ownPackageHealth, type OwnPackageHealth } from './health/own-health.js'
 import type { Input, Ms, NicObservation } from './input.js';
 import { nextRandom } from './base/random.js';
 import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './configured/revision.js';
-import type { NodeStatus } from './status.js';
+import type { BriefStatus, NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import { isNetStranded } from './membership/peers/stranded-nets.js';
 import { packageChecksStatus } from './placement/candidates/check-results.js';
@@ -389,31 +389,42 @@ export class Node {
     return health.pathTable(this.#env, this.state.health, now);
   }
 
+  /** Returns the parts of the status that are cheap to build. A scenario reads them a hundred times a second. */
+  briefStatus(now: Ms): BriefStatus {
+    const { state } = this;
+    const stages = [state.health, state.membership, state.reachability, state.packages, state.takeover, state.change];
+    return {
+      alarms: stages.flatMap(({ alarms }) => Object.values(alarms)).sort((a, b) => a.since - b.since),
+      peers: health.peerStatuses(this.#env, state.health, now).map((peer) => ({
+        ...peer,
+        ...membership.peerVersionStatus(state.membership, peer.node),
+      })),
+      membership: membership.status(this.#env, state.membership, now).membership,
+    };
+  }
+
   status(now: Ms): NodeStatus {
     const { state } = this;
+    const brief = this.briefStatus(now);
     const healthStatus = health.status(this.#env, state.health, now);
-    const membershipStatus = membership.status(this.#env, state.membership, now);
     const run = placement.status(this.#context(state.packages, now, []));
     const moved = takeover.status(this.#env, state.takeover, now, membership.clusterState(state.membership));
     const changed = reconfig.status(this.#env, state.change, state.membership);
     const portsByPackage = reachability.portsByPackage(this.#env, state.reachability);
     const avoided = [...run.avoided, ...healthStatus.avoided, ...moved.avoided];
     const cables = heartbeatCables(this.#env.cluster);
-    const stages = [healthStatus, membershipStatus, reachability.status(state.reachability), run, moved, changed];
+    const stages = [healthStatus, state.membership, reachability.status(state.reachability), run, moved, changed];
     return {
       cluster: this.#env.cluster.name,
       node: this.#env.self.name,
       now,
-      alarms: stages.flatMap((stage) => stage.alarms).sort((a, b) => a.since - b.since),
+      alarms: brief.alarms,
       nics: healthStatus.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
       nets: healthStatus.nets.map((net) => ({ switching: false, switches: 0, ...net, ...moved.nets[net.name] })),
-      peers: healthStatus.peers.map((peer) => ({
-        ...peer,
-        ...membership.peerVersionStatus(state.membership, peer.node),
-      })),
+      peers: brief.peers,
       paths: healthStatus.paths,
       ...(cables.length > 0 && { heartbeatCables: cables }),
-      membership: membershipStatus.membership,
+      membership: brief.membership,
       gate: moved.gate,
       packages: run.packages.map((pkg) => {
         const programs = moved.programs[pkg.name];

@@ -525,3 +525,5 @@ export interface PeerKeysStatus {
   /** The key that will authenticate the next message addressed only to this peer. */
   spokenTo: string;
 }
+
+export type BriefStatus = Pick<NodeStatus, 'alarms' | 'peers' | 'membership'>;

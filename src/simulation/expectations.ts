@@ -87,7 +87,7 @@ export async function checkExpectation(
   for (const node of expected.routesKept ?? [])
     wrong.push(...checkRoutes(node, initialRoutes[node] ?? [], (await lab.kernelState(node)).routes));
   for (const [node, words] of Object.entries(expected.alarms ?? {})) {
-    const raised = (await lab.status(node))?.alarms ?? [];
+    const raised = (await lab.briefStatus(node))?.alarms ?? [];
     const has = raised.map(({ what }) => what).join(', ') || 'none';
     for (const word of words)
       if (!raised.some((alarm) => matchesAlarm(alarm, word)))
@@ -281,7 +281,7 @@ async function checkClusterStatus(
   for (const [where, wanted] of Object.entries(expected.peers ?? {})) {
     const [node, peer] = where.split('.');
     const found =
-      (await lab.status(node!))?.peers.find((one) => one.node === peer)?.health ?? 'missing from the status';
+      (await lab.briefStatus(node!))?.peers.find((one) => one.node === peer)?.health ?? 'missing from the status';
     if (found !== wanted) wrong.push(`${node} reports ${peer} as ${found}, expected ${wanted}`);
   }
   for (const [where, wanted] of Object.entries(expected.paths ?? {})) {
@@ -291,7 +291,7 @@ async function checkClusterStatus(
     if (found !== wanted) wrong.push(`the heartbeat path ${where} is ${found}, expected ${wanted}`);
   }
   for (const [node, words] of Object.entries(expected.noAlarms ?? {})) {
-    const raised = (await lab.status(node))?.alarms ?? [{ what: NO_ANSWER, text: '' }];
+    const raised = (await lab.briefStatus(node))?.alarms ?? [{ what: NO_ANSWER, text: '' }];
     const bad = raised.filter((alarm) => words.length === 0 || words.some((word) => matchesAlarm(alarm, word)));
     if (bad.length > 0) wrong.push(`${node} raised an unexpected alarm: ${bad.map(({ what }) => what).join(', ')}`);
   }
@@ -309,7 +309,7 @@ async function checkVoters(
 ): Promise<string[]> {
   const wrong: string[] = [];
   for (const [node, wanted] of Object.entries(voters ?? {})) {
-    const seen = (await lab.status(node))?.membership;
+    const seen = (await lab.briefStatus(node))?.membership;
     const found = seen ? [...seen.voters].sort().join(' ') : 'missing from the status';
     const former = seen?.previousVoters === undefined ? '' : ` with ${seen.previousVoters.join(' ')}`;
     if (`${found}${former}` !== [...wanted].sort().join(' '))
@@ -322,7 +322,7 @@ async function checkVoters(
     if (found !== wanted) wrong.push(`${node} runs revision ${found}, expected ${wanted}`);
   }
   for (const [node, wanted] of Object.entries(waiting ?? {})) {
-    const { waiting: text = 'nothing', waitingFor: code = 'nothing' } = (await lab.status(node))?.membership ?? {};
+    const { waiting: text = 'nothing', waitingFor: code = 'nothing' } = (await lab.briefStatus(node))?.membership ?? {};
     if (code !== wanted && !beginsWithExpectedText(text, wanted))
       wrong.push(`${node} reports "${text}" as its reason for waiting, expected "${wanted}" (its code is ${code})`);
   }
@@ -347,7 +347,7 @@ async function checkCoordinator(
 ): Promise<string[]> {
   const named: Record<string, string | null> = {};
   for (const node of Object.keys(scenario.topology.nodes)) {
-    const status = await lab.status(node);
+    const status = await lab.briefStatus(node);
     if (status) named[node] = status.membership?.coordinator ?? null;
   }
   const names = Object.values(named);

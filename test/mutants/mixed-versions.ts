@@ -35,6 +35,12 @@ import { upgradeStatus } from '../../../src/client/released-status.js';`,
         find: 'version: VERSION }',
         replace: `version: ${condition} ? '${release}' : VERSION }`,
       },
+      // Versions up to 0.9.0 have only the whole status.
+      {
+        file: 'drivers/simulator/daemon/daemon.ts',
+        find: 'this.#run.node.briefStatus(this.#run.driver.now())',
+        replace: 'this.status()',
+      },
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },

@@ -14,7 +14,7 @@ import {
   type RecordingStart,
 } from '../../../src/core/io/recording.js';
 import { Node } from '../../../src/core/node.js';
-import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
+import type { BriefStatus, JournalEntry, NodeStatus } from '../../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
 import type { RunningConfig } from '../../../src/core/configured/revision.js';
 import { floatingAddressIds } from '../../../src/core/takeover/floating/floating-address.js';
@@ -393,6 +393,10 @@ export class Daemon {
 
   status(): NodeStatus | null {
     return this.#run && this.awake ? this.#run.node.status(this.#run.driver.now()) : null;
+  }
+
+  briefStatus(): BriefStatus | null {
+    return this.#run && this.awake ? this.#run.node.briefStatus(this.#run.driver.now()) : null;
   }
 
   #mayChange(): boolean {

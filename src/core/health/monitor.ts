@@ -122,7 +122,14 @@ export {
 } from './heartbeats/peer-messaging.js';
 import { updateSplitAlarms } from './interfaces/split-net.js';
 import { handleNeighborsRead, handleSampledSenders } from './interfaces/other-hosts.js';
-export { pathTable, status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
+export {
+  pathTable,
+  peerStatuses,
+  status,
+  type HealthNetStatus,
+  type HealthNicStatus,
+  type HealthStatus,
+} from './status.js';
 
 /**
  * With up to this many networks, the next polling deadline is recomputed exactly from all of them. With more, an

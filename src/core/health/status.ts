@@ -59,11 +59,15 @@ export function status(env: NodeEnvironment, state: HealthState, now: Ms): Healt
     decisions: state.decisions,
     nics: nets.flatMap((net) => net.nics.map((name) => nicStatus(context, net, state.nics[name]!))),
     nets: env.self.nets.map(({ net }) => netStatus(context, net)),
-    peers: Object.values(state.peers).map((peer) => peerStatus(context, peer)),
+    peers: peerStatuses(env, state, now),
     paths: Object.values(state.paths).map((path) => pathStatus(state, path)),
     dropped: state.dropped,
     keys: keysStatus(state),
   };
+}
+
+export function peerStatuses(env: NodeEnvironment, state: HealthState, now: Ms): PeerStatus[] {
+  return Object.values(state.peers).map((peer) => peerStatus({ env, state, now }, peer));
 }
 
 export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms): PathTableStatus {
