@@ -3,7 +3,16 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import { simulatorFlags } from './test/other-node.js';
-import { FAILOVER, isSimulation, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles, type Suite } from './test/suites.js';
+import {
+  copiesNode,
+  FAILOVER,
+  isSimulation,
+  KERNEL_PARALLEL,
+  RELEASE_TAG,
+  suiteOf,
+  testFiles,
+  type Suite,
+} from './test/suites.js';
 
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
@@ -85,14 +94,26 @@ function projects(name: string, files: string[], options: Options): TestProjectI
   ].filter(({ test }) => test.include.length > 0);
 }
 
+function kernelProjects(name: string, files: string[]): TestProjectInlineConfiguration[] {
+  const parallel = files.filter((path) => KERNEL_PARALLEL.includes(path));
+  const serial = files.filter((path) => !parallel.includes(path));
+  return [
+    ...projects(`kernel:${name}:parallel`, parallel, WAITING),
+    ...projects(`kernel:${name}:serial`, serial, SERIAL),
+  ];
+}
+
 export default defineConfig({
   test: {
     tags: [{ name: RELEASE_TAG }],
     projects: [
       ...projects('fast:parallel', filesIn('fast', [FAILOVER]), SHARED),
       ...projects('fast:serial', [FAILOVER], SERIAL),
-      ...projects('kernel:parallel', KERNEL_PARALLEL, WAITING),
-      ...projects('kernel:serial', filesIn('kernel', KERNEL_PARALLEL), SERIAL),
+      ...kernelProjects(
+        'any-node',
+        filesIn('kernel').filter((path) => !copiesNode(path)),
+      ),
+      ...kernelProjects('host-node', filesIn('kernel').filter(copiesNode)),
       ...projects('slow:host', filesIn('slow', SIMULATIONS), SLOW),
       ...projects('slow:simulation', SIMULATIONS, SLOW),
       ...projects('guest', filesIn('guest'), SERIAL),

@@ -102,6 +102,7 @@ const TO_TEST = {
   mmdebstrap: 'mmdebstrap',
   'dpkg-shlibdeps': 'dpkg-dev',
   curl: 'curl',
+  patchelf: 'patchelf',
   groff: 'groff-base',
   hcloud: 'hcloud-cli',
   '/usr/bin/aws': 'awscli',
@@ -111,7 +112,6 @@ const TO_TEST = {
 const TO_RELEASE = {
   lintian: 'lintian',
   'ansible-playbook': 'ansible-core',
-  patchelf: 'patchelf',
   unbound: 'unbound',
   dig: 'bind9-dnsutils',
   'redis-server': 'redis-server',

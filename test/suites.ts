@@ -104,6 +104,11 @@ export function isSimulation(path: string, text: string = textOf(path)): boolean
   return path !== GOLDEN_TRACES && !USES_HOST.test(text);
 }
 
+/** Guests, packages and the gateway's servers contain a copy of Node. conda-forge's build cannot be copied, so they use the host's. */
+export function copiesNode(path: string): boolean {
+  return /^test\/(?:vm|packaging|recipes\/gateway)\//.test(path);
+}
+
 export function testFiles(): string[] {
   return readdirSync(new URL('test', packageRoot()), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))

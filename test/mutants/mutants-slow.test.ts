@@ -1,6 +1,6 @@
 /**
  * Checks that each planted bug is still caught by its recorded seed, and that the same seed finds no violation without
- * the bug. `npm run mutants` searches for the seeds.
+ * the bug. `npm run mutants` searches for the seeds. A fraction in `BATON_REPEAT` selects a sample of the bugs that CI leaves out.
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -9,6 +9,7 @@ import { transform } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
 import { STRATEGIES } from '../../src/simulation/explorer/strategy-registry.js';
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { seededSample } from '../sample.js';
 import { RELEASE_TAG } from '../suites.js';
 import { MutantBuilder, REPO_ROOT } from './build.js';
 import { MUTANTS } from './catalogue.js';
@@ -20,7 +21,7 @@ const WITHIN_MS = 540_000;
 const INVARIANTS_PAGE = await readFile(join(REPO_ROOT, 'docs/reference/internals/invariants.md'), 'utf8');
 const INVARIANTS = [...INVARIANTS_PAGE.matchAll(/^\| \*\*([SL]\d+)\*\* \|/gm)].map(([, name]) => name!);
 
-/** CI runs these bugs, which have short seeds and break different mechanisms. The release tier runs all. */
+/** CI runs these bugs, which have short seeds and break different mechanisms. The release tier runs the others. */
 const IN_CI = [
   'old-document-elected',
   'given-away-early',
@@ -83,12 +84,15 @@ function run(explorer: string, aim: string | null, seed: number): Promise<Explor
   return runExplorerProcess({ explorer, order: { aim, from: seed, to: seed, untilCaught: true }, withinMs: WITHIN_MS });
 }
 
+const isInCi = ({ name }: Mutant): boolean => IN_CI.includes(name);
+const played = [...MUTANTS.filter(isInCi), ...seededSample(MUTANTS.filter((mutant) => !isInCi(mutant)))];
+
 /** Leaves a test to the release tier unless it concerns a bug that CI runs. */
 function tagsFor(mutants: Mutant[]): string[] {
-  return mutants.some(({ name }) => IN_CI.includes(name)) ? [] : [RELEASE_TAG];
+  return mutants.some(isInCi) ? [] : [RELEASE_TAG];
 }
 
-for (const mutant of MUTANTS) {
+for (const mutant of played) {
   const tags = tagsFor([mutant]);
   test(`random fault simulation catches the planted bug ${mutant.name}: ${mutant.plants}`, { tags }, async () => {
     const { lines, broke } = await run(await builder.build(mutant), mutant.aim, mutant.seed);
@@ -102,7 +106,7 @@ for (const mutant of MUTANTS) {
   });
 }
 
-const seeds = new Map(MUTANTS.map(({ aim, seed }) => [`strategy ${aim}, seed ${seed}`, { aim, seed }]));
+const seeds = new Map(played.map(({ aim, seed }) => [`strategy ${aim}, seed ${seed}`, { aim, seed }]));
 
 for (const [label, { aim, seed }] of seeds) {
   const tags = tagsFor(MUTANTS.filter((mutant) => mutant.aim === aim && mutant.seed === seed));

@@ -5,10 +5,11 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { seededSample } from '../sample.js';
 import { REPO_ROOT } from './build.js';
 import { UNIT_TESTED_MUTANTS } from './tested.js';
 
-test.each(UNIT_TESTED_MUTANTS)(
+test.each(seededSample(UNIT_TESTED_MUTANTS))(
   'the planted bug $name is caught by the unit test of the protocol rule that it breaks: $plants',
   ({ name }) => {
     const words = ['run', '--config', join(REPO_ROOT, 'test/mutants/planting.config.ts'), '--reporter=json'];

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';
-import { committedFileDigests } from './file-digests.js';
+import { committedFileDigests, ONLY_CODE } from './file-digests.js';
 import { StepRunner, type Step } from './step.js';
 
 let repository: string;
@@ -25,9 +25,15 @@ async function stepsAfterCommit() {
   const ran = join(results, 'ran');
   writeFileSync(ran, '');
   const step = (name: string): Step => ({ name, command: ['sh', '-c', `echo ${name} >> ${ran}`] });
-  const { all, code } = committedFileDigests(repository);
-  const runner = new StepRunner({ all: join(results, all), code: join(results, code) }, new AbortController().signal);
-  await runner.resume([step('undeclared'), { ...step('code'), inputs: 'code' }], 1, () => {});
+  const steps = [
+    step('undeclared'),
+    { ...step('code'), inputs: ONLY_CODE },
+    { ...step('manual'), inputs: { manual: true, testFiles: [] } },
+    { ...step('a'), inputs: { manual: false, testFiles: ['test/a.test.ts'] } },
+    { ...step('b'), inputs: { manual: false, testFiles: ['test/b.test.ts'] } },
+  ];
+  const runner = new StepRunner(results, committedFileDigests(repository), new AbortController().signal);
+  await runner.resume(steps, 1, () => {});
   return readFileSync(ran, 'utf8').split('\n').filter(Boolean);
 }
 
@@ -35,20 +41,23 @@ beforeEach(async () => {
   repository = directoryForTest('repository');
   results = directoryForTest('results');
   git('init', '--quiet');
-  for (const path of ['README.md', 'docs/samples/dns.yaml', 'src/node.ts']) write(path, 'first');
+  for (const path of ['README.md', 'docs/samples/dns.yaml', 'src/node.ts', 'test/a.test.ts', 'test/b.test.ts'])
+    write(path, 'first');
   await stepsAfterCommit();
 });
 
-const BOTH = ['undeclared', 'code'];
+const ALL = ['undeclared', 'code', 'manual', 'a', 'b'];
 
 test.each([
   { what: 'no file', change: () => {}, repeated: [] },
-  { what: 'a page', change: () => write('README.md', 'second'), repeated: ['undeclared'] },
-  { what: 'a picture', change: () => write('docs/pictures/console.png', 'second'), repeated: ['undeclared'] },
-  { what: 'a sample in the manual', change: () => write('docs/samples/dns.yaml', 'second'), repeated: BOTH },
-  { what: 'the source', change: () => write('src/node.ts', 'second'), repeated: BOTH },
-  { what: 'only a name', change: () => git('mv', 'src/node.ts', 'src/nodes.ts'), repeated: BOTH },
-  { what: 'only a mode', change: () => chmodSync(join(repository, 'src/node.ts'), 0o755), repeated: BOTH },
+  { what: 'a page', change: () => write('README.md', 'second'), repeated: ['undeclared', 'manual'] },
+  { what: 'a picture', change: () => write('docs/pictures/console.png', 'second'), repeated: ['undeclared', 'manual'] },
+  { what: 'one test file', change: () => write('test/a.test.ts', 'second'), repeated: ['undeclared', 'a'] },
+  { what: 'a module of the tests', change: () => write('test/kit.ts', 'second'), repeated: ALL },
+  { what: 'a sample in the manual', change: () => write('docs/samples/dns.yaml', 'second'), repeated: ALL },
+  { what: 'the source', change: () => write('src/node.ts', 'second'), repeated: ALL },
+  { what: 'only a name', change: () => git('mv', 'src/node.ts', 'src/nodes.ts'), repeated: ALL },
+  { what: 'only a mode', change: () => chmodSync(join(repository, 'src/node.ts'), 0o755), repeated: ALL },
 ])('a commit that changes $what repeats the steps $repeated', async ({ change, repeated }) => {
   change();
   expect(await stepsAfterCommit()).toEqual(repeated);

@@ -2,20 +2,28 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 
-/** A step reads every file of the repository, or every file except the manual. */
-export type StepInputs = 'all' | 'code';
-
-const isManual = (path: string): boolean => path.endsWith('.md') || path.startsWith('docs/pictures/');
-
-function digestOf(entries: readonly string[]): string {
-  return createHash('sha256').update(entries.join('\0')).digest('hex').slice(0, 12);
+/** What a step reads besides the code. The code is every file that is neither a test file nor a part of the manual. */
+export interface StepInputs {
+  manual: boolean;
+  testFiles: readonly string[] | 'all';
 }
 
-/** Returns a digest of the names, modes and contents of the files in the last commit, for each kind of inputs. */
-export function committedFileDigests(repository: string): Record<StepInputs, string> {
+export const ONLY_CODE: StepInputs = { manual: false, testFiles: [] };
+export const EVERY_FILE: StepInputs = { manual: true, testFiles: 'all' };
+
+export function isInput(path: string, { manual, testFiles }: StepInputs): boolean {
+  if (path.endsWith('.md') || path.startsWith('docs/pictures/')) return manual;
+  if (path.endsWith('.test.ts')) return testFiles === 'all' || testFiles.includes(path);
+  return true;
+}
+
+/** Reads the last commit, and returns a function that digests the names, modes and contents of a step's inputs there. */
+export function committedFileDigests(repository: string): (inputs: StepInputs) => string {
   const options = { cwd: repository, encoding: 'utf8', maxBuffer: 1 << 26 } as const;
   // Each entry is "MODE TYPE OBJECT<tab>PATH".
   const entries = execFileSync('git', ['ls-tree', '-r', '-z', 'HEAD'], options).split('\0');
-  const code = entries.filter((entry) => !isManual(entry.slice(entry.indexOf('\t') + 1)));
-  return { all: digestOf(entries), code: digestOf(code) };
+  return (inputs) => {
+    const read = entries.filter((entry) => isInput(entry.slice(entry.indexOf('\t') + 1), inputs));
+    return createHash('sha256').update(read.join('\0')).digest('hex').slice(0, 12);
+  };
 }

@@ -1,55 +1,84 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { suiteOf, testFiles } from '../suites.js';
+import { EVERY_FILE, isInput } from './file-digests.js';
 import { isInDefaultSelection, releaseSteps } from './release-steps.js';
+import type { Step } from './step.js';
 
-const selected = releaseSteps(1, 'pictures').filter(isInDefaultSelection);
-const files = selected.flatMap(({ command }) => command.filter((word) => word.endsWith('.test.ts')));
+const all = releaseSteps(1, 'pictures');
+const selected = all.filter(isInDefaultSelection);
+const isOnNode20 = ({ name }: Step) => name.startsWith('node-20/');
+const filesOf = (steps: Step[]) => steps.flatMap(({ command }) => command.filter((word) => word.endsWith('.test.ts')));
+const files = filesOf(selected.filter((step) => !isOnNode20(step)));
 
-test('the default selection runs each kernel file and each release file once, and one step of seeds', () => {
-  const isRequired = (path: string) => ['kernel', 'release'].includes(suiteOf(path));
-  expect(files.filter(isRequired).sort()).toEqual(testFiles().filter(isRequired));
-  const others = selected.filter(({ isVitest }) => !isVitest);
-  expect(others.map(({ name }) => name)).toEqual(['seeds/1', 'histories', 'debian-12/life-cycle']);
+test('the default selection runs each release file once, except the repeats on emulated processors', () => {
+  const emulated = ['arm64', 'drain-matrix', 'gate'].map((name) => `test/vm/${name}-kernel.test.ts`);
+  const isRequired = (path: string) => suiteOf(path) === 'release';
+  expect([...files.filter(isRequired), ...emulated].sort()).toEqual(testFiles().filter(isRequired));
+  expect(filesOf(all)).toEqual(expect.arrayContaining(emulated));
+  const programs = selected.filter(({ tests }) => tests === undefined);
+  expect(programs.map(({ name }) => name)).toEqual(['seeds/1', 'histories', 'debian-12/life-cycle', 'soak']);
 });
 
-function testsRunIn(path: string) {
-  const step = selected.find(({ command }) => command.includes(path));
-  if (step === undefined) return 'no';
-  return step.command.includes('--tagsFilter') ? 'the tagged' : 'all';
-}
+test('only kernel files of CI are repeated on Node 20, including the one that needs it', () => {
+  const repeated = filesOf(selected.filter(isOnNode20));
+  expect(repeated).toContain('test/daemon/startup/optimizer-kernel.test.ts');
+  expect(repeated.filter((path) => suiteOf(path) !== 'kernel')).toEqual([]);
+});
+
+test('--all plays in full each file of which the default selection plays a sample', () => {
+  const isSampled = ({ env }: Step) => env?.['BATON_REPEAT'] !== undefined;
+  const sampled = filesOf(selected.filter(isSampled));
+  expect(sampled).toHaveLength(3);
+  expect(filesOf(all.filter((step) => !isSampled(step)))).toEqual(expect.arrayContaining(sampled));
+});
 
 test.each([
-  { file: 'core/health/heartbeats/peer', tests: 'no', why: 'it is a simulation without a seed' },
-  { file: 'core/health/monitor', tests: 'the tagged', why: 'its other tests are simulations without a seed' },
-  { file: 'simulation/scenarios', tests: 'the tagged', why: 'it computes the tags of its simulations' },
-  { file: 'core/membership/seeds', tests: 'all', why: 'it uses the seed' },
-  { file: 'core/placement/placement.property', tests: 'all', why: 'fast-check uses the seed' },
-  { file: 'cli/help', tests: 'all', why: 'it starts processes' },
-  { file: 'simulation/golden', tests: 'all', why: 'it shows that the simulator is the same on each Node' },
-  { file: 'simulation/explorer/determinism', tests: 'all', why: 'it shows that the explorer is the same on each Node' },
+  { file: 'core/health/heartbeats/peer-slow', tests: 'no', why: 'it is a simulation without a seed' },
+  { file: 'daemon/container-kernel', tests: 'no', why: 'CI has run it on Node 24' },
+  { file: 'core/health/monitor-slow', tests: 'tagged', why: 'its other tests are simulations without a seed' },
+  { file: 'simulation/scenarios-slow', tests: 'tagged', why: 'it computes the tags of its simulations' },
+  { file: 'mutants/mutants-slow', tests: 'tagged', why: 'the seed changes none of the bugs that CI plays' },
+  { file: 'core/membership/seeds-slow', tests: 'all', why: 'it uses the seed' },
+  { file: 'core/placement/placement.property-slow', tests: 'all', why: 'fast-check uses the seed' },
+  { file: 'simulation/explorer/determinism-slow', tests: 'all', why: 'CI does not load it' },
 ])('the release tier runs $tests tests of $file, because $why', ({ file, tests }) => {
-  const path = `test/${file}-slow.test.ts`;
+  const path = `test/${file}.test.ts`;
   expect(testFiles()).toContain(path);
-  expect(testsRunIn(path)).toBe(tests);
+  expect(selected.find(({ command }) => command.includes(path))?.tests ?? 'no').toBe(tests);
 });
 
 test('every file that names the release tag has a step', () => {
   const namesTag = (path: string) => /\btags\b.*(?:'release'|RELEASE_TAG)/.test(readFileSync(path, 'utf8'));
-  const tagged = testFiles().filter((path) => suiteOf(path) === 'slow' && namesTag(path));
+  const tagged = testFiles().filter((path) => ['slow', 'kernel', 'guest'].includes(suiteOf(path)) && namesTag(path));
   expect(tagged).not.toEqual([]);
   expect(tagged.filter((path) => !files.includes(path))).toEqual([]);
 });
 
+const stepsThatRead = (path: string) =>
+  selected.filter(({ inputs = EVERY_FILE }) => isInput(path, inputs)).map(({ name }) => name);
+
 test.each([
-  { name: 'node-24/daemon/control/roles-kernel', inputs: 'all', why: 'it reads a page' },
-  { name: 'node-24/recipes/kubernetes-api-kernel', inputs: 'all', why: 'a module that it imports reads a page' },
-  { name: 'packaging/rpm-kernel', inputs: 'all', why: 'a program that it starts packages the manual' },
-  { name: 'node-24/bin/install-slow', inputs: 'all', why: 'it clones the repository' },
-  { name: 'debian-12/life-cycle', inputs: 'all', why: 'it declares nothing' },
-  { name: 'node-24/daemon/upgrade-kernel', inputs: 'code', why: 'it reads only the manuals of released commits' },
-  { name: 'seeds/1', inputs: 'code', why: 'the product does not read its manual' },
-])('the inputs of $name are $inputs, because $why', ({ name, inputs }) => {
-  const step = selected.find((it) => it.name === name)!;
-  expect(step.inputs ?? 'all').toBe(inputs);
+  { name: 'node-24/simulation/released-expectations-slow', reads: true, why: 'it reads a page' },
+  { name: 'node-24/recipes/kubernetes-api-kernel', reads: true, why: 'a module that it imports reads a page' },
+  { name: 'node-24/bin/install-slow', reads: true, why: 'it clones the repository' },
+  { name: 'debian-12/life-cycle', reads: true, why: 'it packages the manual' },
+  { name: 'node-24/daemon/upgrade-kernel', reads: false, why: 'it reads only the manuals of released commits' },
+  { name: 'seeds/1', reads: false, why: 'the product does not read its manual' },
+])('that $name depends on the manual is $reads, because $why', ({ name, reads }) => {
+  expect(selected.map((step) => step.name)).toContain(name);
+  expect(stepsThatRead('README.md').includes(name)).toBe(reads);
+});
+
+test.each([
+  { file: 'core/health/monitor-slow', steps: ['node-24/core/health/monitor-slow'] },
+  { file: 'daemon/upgrade-kernel', steps: ['node-24/daemon/upgrade-kernel', 'node-20/daemon/upgrade-kernel'] },
+  { file: 'core/configured/revision-record', steps: ['node-24/mutants/tested-slow'] },
+  {
+    file: 'drivers/linux/client-watcher-kernel',
+    steps: ['vm/other-kernels-kernel', 'node-24/drivers/linux/client-watcher-kernel'],
+  },
+  { file: 'daemon/container-kernel', steps: [] },
+])('a change to $file repeats the fast suite, which reads all test files, and $steps', ({ file, steps }) => {
+  expect(stepsThatRead(`test/${file}.test.ts`)).toEqual(['node-24/fast', ...steps]);
 });

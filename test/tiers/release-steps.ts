@@ -2,15 +2,17 @@
 import { lagUnavailableReason } from '../../drivers/namespaces/lag.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 import { DEB_PARTS } from '../deb/parts.js';
-import { simulatorFlags } from '../other-node.js';
-import { isSimulation, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles } from '../suites.js';
+import { simulatorFlags, THIS_NODE_VERSION } from '../other-node.js';
+import { copiesNode, KERNEL_PARALLEL, RELEASE_TAG, suiteOf, testFiles } from '../suites.js';
 import { VM_CASE_NAMES } from '../vm/cases.js';
 import { FLAKY_STEPS, KNOWN_FAILURES } from './exceptions.js';
-import type { StepInputs } from './file-digests.js';
+import { ONLY_CODE, type StepInputs } from './file-digests.js';
 import type { Lane, Step } from './step.js';
-import { hasReleaseTags, readsManual, usesSeed } from './test-code.js';
+import { hasReleaseTags, inputsOf, usesSeed } from './test-code.js';
+import type { Selection } from './test-results.js';
 
 const ON_NODE_24 = ['test/tiers/with-node.sh', '24'];
+const ON_NODE_20 = THIS_NODE_VERSION === 20 ? [] : ['test/tiers/with-node.sh', '20'];
 const VITEST = ['node_modules/.bin/vitest', 'run'];
 const SCENARIO = ['node', 'bin/baton.js', 'scenario'];
 const REBOOT_BENCH = ['moves', '--only', 'reboot', '--programs', 'baton'];
@@ -19,56 +21,95 @@ const SEEDS_PER_STEP = 500;
 const SEEDS_PER_STRATEGY = 100;
 const HISTORIES = 100;
 
+const REPLAYS = 'test/simulation/replay/released-scenarios-slow.test.ts';
 /** The files that run on every release, unless `BATON_RELEASES=last` is set. */
 const COMPATIBILITY_FILES = [
   'test/daemon/upgrade-kernel.test.ts',
   'test/daemon/startup/released-files-kernel.test.ts',
-  'test/simulation/replay/released-scenarios-slow.test.ts',
+  REPLAYS,
 ];
+const PLANTED_BUG_FILES = ['test/mutants/mutants-slow.test.ts', 'test/mutants/tested-slow.test.ts'];
+
+/** The fraction of its cases that a file plays in its own step. The seed chooses them. */
+const SAMPLE_SIZES = new Map([[REPLAYS, 0.1], ...PLANTED_BUG_FILES.map((path) => [path, 0.25] as const)]);
+
+/** CI runs the kernel suite on Node 24. These files show that threads, sockets, the addons and TLS also work on Node 20. */
+const REPEATED_ON_NODE_20 = [
+  'test/cli/commands-kernel.test.ts',
+  'test/cli/echo/ping-tests-kernel.test.ts',
+  'test/companion/notify/tls-kernel.test.ts',
+  'test/daemon/start-kernel.test.ts',
+  'test/daemon/startup/optimizer-kernel.test.ts',
+  'test/daemon/unit-kernel.test.ts',
+  'test/daemon/unprivileged-kernel.test.ts',
+  'test/daemon/upgrade-kernel.test.ts',
+  'test/drivers/linux/driver-kernel.test.ts',
+  'test/drivers/linux/native/socket-kernel.test.ts',
+  'test/simulation/scenarios-kernel.test.ts',
+];
+
 const ALL_RELEASES = 'node-24/all-releases';
+const ALL_PLANTED_BUGS = 'node-24/all-planted-bugs';
+/** The vitest steps that need `--all`. The guests only repeat other tests on an emulated processor. */
+const OPTIONAL_TESTS = [ALL_RELEASES, ALL_PLANTED_BUGS, 'vm/drain-matrix-kernel', 'vm/arm64-kernel', 'vm/gate-kernel'];
+/** The other steps that run by default. */
+const DEFAULT_PROGRAMS = ['seeds/1', 'histories', 'debian-12/life-cycle', 'soak'];
 
-/** `paths` are the sources of the tests that a step runs. */
-const inputsOf = (...paths: string[]): StepInputs => (paths.some(readsManual) ? 'all' : 'code');
+/** The packages contain the manual. */
+const PACKAGED_FILES: StepInputs = { manual: true, testFiles: [] };
 
-/**
- * Returns which tests of a file the release tier runs. A simulation without a seed has the same result as in CI, on any
- * Node, as the golden traces and determinism-slow.test.ts show.
- */
-function selectionIn(path: string): 'all' | 'tagged' | 'none' {
-  if (suiteOf(path) !== 'slow' || !isSimulation(path) || usesSeed(path)) return 'all';
+const TAG_FILTERS: Record<Selection, string[]> = {
+  all: [],
+  tagged: ['--tagsFilter', RELEASE_TAG],
+  untagged: ['--tagsFilter', `!${RELEASE_TAG}`],
+};
+
+/** Returns which tests of a file the release tier runs. It repeats those of CI only if a new seed changes them. */
+function selectionIn(path: string): Selection | 'none' {
+  if (suiteOf(path) === 'release') return 'all';
+  // Here the seed only chooses among the tagged tests.
+  if (SAMPLE_SIZES.has(path)) return 'tagged';
+  if (usesSeed(path)) return 'all';
   return hasReleaseTags(path) ? 'tagged' : 'none';
 }
 
-function laneOf(path: string): Lane {
+function laneOf(path: string, selection: Selection): Lane {
   // A guest's clock counts instructions, so a guest only computes, as the slow files do.
   if (path.endsWith('-slow.test.ts') || path.startsWith('test/vm/')) return 'background';
   // A test with the release tag may have a deadline, although the other tests of its file have none.
-  return KERNEL_PARALLEL.includes(path) && !hasReleaseTags(path) ? 'parallel' : 'serial';
+  const runsTagged = selection !== 'untagged' && hasReleaseTags(path);
+  return KERNEL_PARALLEL.includes(path) && !runsTagged ? 'parallel' : 'serial';
 }
 
-/** The first two tiers cover Node 20 and the fixed seed. */
+function vitestStep(name: string, launcher: string[], paths: string[], tests: Selection): Step {
+  const command = [...launcher, ...VITEST, ...paths, ...TAG_FILTERS[tests]];
+  return { name, command, tests, inputs: inputsOf(...paths), lane: laneOf(paths[0]!, tests) };
+}
+
+const stepNameOf = (path: string): string => path.slice('test/'.length, -'.test.ts'.length);
+
+function fileSteps(path: string): Step[] {
+  const tests = selectionIn(path);
+  if (tests === 'none') return [];
+  const step = copiesNode(path)
+    ? vitestStep(stepNameOf(path), [], [path], tests)
+    : vitestStep(`node-24/${stepNameOf(path)}`, ON_NODE_24, [path], tests);
+  return [SAMPLE_SIZES.has(path) ? { ...step, env: { BATON_REPEAT: String(SAMPLE_SIZES.get(path)) } } : step];
+}
+
 function vitestSteps(seed: number, pictures: string): Step[] {
-  const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures, BATON_RELEASES: 'last' };
-  const step = (name: string, command: string[]): Step => ({ name, command, env, isVitest: true });
-  const fileStep = (path: string): Step => {
-    const name = path.slice('test/'.length, -'.test.ts'.length);
-    const isTaggedOnly = selectionIn(path) === 'tagged';
-    const command = [...VITEST, path, ...(isTaggedOnly ? ['--tagsFilter', RELEASE_TAG] : [])];
-    const options = { lane: laneOf(path), inputs: inputsOf(path), isTaggedOnly };
-    // Guests, packages and the gateway's servers contain a copy of Node, which conda-forge's build does not support.
-    if (/^(?:vm|packaging|recipes\/gateway)\//.test(name)) return { ...step(name, command), ...options };
-    return { ...step(`node-24/${name}`, [...ON_NODE_24, ...command]), ...options };
-  };
   // The longest files come first, so that no core is idle while the last step runs.
-  const others = ['release', 'slow', 'kernel'].flatMap((suite) =>
-    testFiles().filter((path) => suiteOf(path) === suite && selectionIn(path) !== 'none'),
-  );
-  const onAllReleases = step(ALL_RELEASES, [...ON_NODE_24, ...VITEST, ...COMPATIBILITY_FILES]);
-  return [
-    step('node-24/fast', [...ON_NODE_24, ...VITEST, '--project', 'fast:*']),
-    ...others.map(fileStep),
-    { ...onAllReleases, env: { ...env, BATON_RELEASES: 'all' }, inputs: inputsOf(...COMPATIBILITY_FILES) },
+  const files = ['release', 'slow', 'kernel'].flatMap((suite) => testFiles().filter((path) => suiteOf(path) === suite));
+  const steps: Step[] = [
+    // The property tests of this suite take the new seed, and some of its tests read all other test files.
+    { name: 'node-24/fast', command: [...ON_NODE_24, ...VITEST, '--project', 'fast:*'], tests: 'all' },
+    ...files.flatMap(fileSteps),
+    ...REPEATED_ON_NODE_20.map((path) => vitestStep(`node-20/${stepNameOf(path)}`, ON_NODE_20, [path], 'untagged')),
+    vitestStep(ALL_PLANTED_BUGS, ON_NODE_24, PLANTED_BUG_FILES, 'tagged'),
+    { ...vitestStep(ALL_RELEASES, ON_NODE_24, COMPATIBILITY_FILES, 'all'), env: { BATON_RELEASES: 'all' } },
   ];
+  const env = { BATON_COMPILED: '1', BATON_SEED: String(seed), BATON_PICTURES: pictures, BATON_RELEASES: 'last' };
+  return steps.map((step) => ({ ...step, env: { ...env, ...step.env } }));
 }
 
 function explorerSteps(seed: number): Step[] {
@@ -102,7 +143,7 @@ function scenarioSteps(): Step[] {
     .map(({ name }) => ({
       name: `scenario/${name}`,
       command: [...SCENARIO, 'run', name, '--on', 'kernel'],
-      inputs: 'code',
+      inputs: ONLY_CODE,
     }));
 }
 
@@ -121,14 +162,13 @@ function debianSteps(release: string, suite: string, parts: string[]): Step[] {
     name: `${release}/${part}`,
     command: ['node', 'dist/test/deb/run.js', part],
     env: { BATON_DEB_SUITE: suite },
+    inputs: PACKAGED_FILES,
   }));
 }
 
-/** Without `--all`, the test files run once, with one step of seeds, the histories and the upgrade of the Debian package. */
-export function isInDefaultSelection({ name, isVitest }: Step): boolean {
-  return (
-    (isVitest === true && name !== ALL_RELEASES) || ['seeds/1', 'histories', 'debian-12/life-cycle'].includes(name)
-  );
+/** Returns whether the step runs without `--all`. */
+export function isInDefaultSelection({ name, tests }: Step): boolean {
+  return tests === undefined ? DEFAULT_PROGRAMS.includes(name) : !OPTIONAL_TESTS.includes(name);
 }
 
 /** The commands run in the root of the repository. `pictures` is the directory for the browser tests' screenshots. */
@@ -141,10 +181,10 @@ export function releaseSteps(seed: number, pictures: string): Step[] {
     ...VM_CASE_NAMES.map(guestStep),
     ...debianSteps('debian-12', 'bookworm', Object.keys(DEB_PARTS)),
     ...debianSteps('debian-13', 'trixie', ['quick-start', 'life-cycle']),
-    { name: 'sanitizers', command: ['test/sanitizers.sh'], inputs: 'code' },
-    { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'] },
-    { name: 'rolling-reboot', command: ['node', 'dist/test/bench/run.js', ...REBOOT_BENCH] },
-    { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)] },
+    { name: 'sanitizers', command: ['test/sanitizers.sh'], inputs: { manual: false, testFiles: 'all' } },
+    { name: 'keepalived', command: ['node', 'dist/test/bench/run.js', 'keepalived-import'], inputs: PACKAGED_FILES },
+    { name: 'rolling-reboot', command: ['node', 'dist/test/bench/run.js', ...REBOOT_BENCH], inputs: PACKAGED_FILES },
+    { name: 'soak', command: ['node', 'dist/test/soak/run.js', '--seed', String(seed)], inputs: PACKAGED_FILES },
   ];
   return steps.map((step) => ({ ...step, knownFailure: KNOWN_FAILURES[step.name], flaky: FLAKY_STEPS[step.name] }));
 }

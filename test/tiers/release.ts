@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { committedFileDigests } from './file-digests.js';
+import { committedFileDigests, ONLY_CODE } from './file-digests.js';
 import { isInDefaultSelection, releaseSteps } from './release-steps.js';
 import { StepRunner, type Step } from './step.js';
 
@@ -48,11 +48,11 @@ function printSummary(steps: readonly Step[], runner: StepRunner, listsAll: bool
 }
 
 const { selectsAll, list, jobs, filters } = parseOptions();
-const digests = committedFileDigests('.');
-const codeDirectory = `/var/cache/baton-tests/results/${digests.code}`;
-const directories = { code: codeDirectory, all: join(codeDirectory, `manual-${digests.all}`) };
-// Each version of the code gets fresh seeds. A resumed run gets the same ones, also after a change to the manual.
-const seed = Number.parseInt(digests.code.slice(0, 7), 16);
+const digestOf = committedFileDigests('.');
+const codeDigest = digestOf(ONLY_CODE);
+const codeDirectory = `/var/cache/baton-tests/results/${codeDigest}`;
+// Each version of the code gets fresh seeds. A resumed run gets the same ones, also after a change to a test file or the manual.
+const seed = Number.parseInt(codeDigest.slice(0, 7), 16);
 const all = releaseSteps(seed, join(codeDirectory, 'pictures'));
 const unknown = filters.find((filter) => !all.some(({ name }) => name.includes(filter)));
 if (unknown !== undefined) refuse(`No step has "${unknown}" in its name. --list shows the steps.`);
@@ -63,8 +63,8 @@ const steps = all.filter((step) =>
 const interruption = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
 interruption.signal.onabort = (): void => console.log('Waiting for the running steps to end and clean up.');
-const runner = new StepRunner(directories, interruption.signal);
-console.log(`The code has the digest ${digests.code} and the seed ${seed}. Its results are in ${codeDirectory}.`);
+const runner = new StepRunner(codeDirectory, digestOf, interruption.signal);
+console.log(`The code has the digest ${codeDigest} and the seed ${seed}. Its results are in ${codeDirectory}.`);
 if (!list) {
   if (process.getuid?.() !== 0) refuse('The release tier needs root.');
   if (git('status', '--porcelain') !== '') refuse('Only committed files are tested, so commit your changes first.');

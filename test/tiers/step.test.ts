@@ -14,7 +14,7 @@ const step = (name: string, script: string): Step => ({
 });
 
 async function run(steps: Step[], signal = new AbortController().signal) {
-  const runner = new StepRunner({ all: directory, code: directory }, signal);
+  const runner = new StepRunner(directory, () => 'digest', signal);
   await runner.resume(steps, 1, () => {});
   return steps.map((one) => runner.resultOf(one));
 }
@@ -41,7 +41,7 @@ test('a resumed run repeats only the steps that failed or were interrupted, and 
 
 test('an interruption lets a running test file finish, so that it cleans up', async () => {
   const interruption = new AbortController();
-  const file = { ...step('file', 'until [ -e interrupted ]; do sleep 0.01; done'), isVitest: true };
+  const file = { ...step('file', 'until [ -e interrupted ]; do sleep 0.01; done'), tests: 'all' as const };
   const running = run([file, step('next', 'true')], interruption.signal);
   await vi.waitUntil(() => existsSync(join(directory, 'ran')), 30_000);
   interruption.abort();

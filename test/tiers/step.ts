@@ -5,8 +5,8 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, renameSync, r
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Exception } from './exceptions.js';
-import type { StepInputs } from './file-digests.js';
-import { readTestResults } from './test-results.js';
+import { EVERY_FILE, type StepInputs } from './file-digests.js';
+import { readTestResults, type Selection } from './test-results.js';
 
 /**
  * - `serial`: the step has deadlines, so only background steps run beside it.
@@ -19,12 +19,10 @@ export interface Step {
   name: string;
   command: string[];
   env?: Record<string, string>;
-  /** The files on which the result depends. The default is `all`. */
+  /** The files on which the result depends. The default is every file. */
   inputs?: StepInputs;
-  /** Whether the command takes vitest's options. Its report is then checked for skipped tests. */
-  isVitest?: boolean;
-  /** Whether vitest runs only the tests with the release tag. */
-  isTaggedOnly?: boolean;
+  /** Which tests the command runs, if it takes vitest's options. Its report is then checked for skipped tests. */
+  tests?: Selection;
   /** The default is `serial`. */
   lane?: Lane;
   knownFailure?: Exception | undefined;
@@ -84,17 +82,19 @@ function judge(
 }
 
 export class StepRunner {
-  readonly #directories: Record<StepInputs, string>;
+  readonly #directory: string;
+  readonly #digestOf: (inputs: StepInputs) => string;
   readonly #interrupted: AbortSignal;
 
-  /** The result and the output of each step go to the directory of its inputs. */
-  constructor(directories: Record<StepInputs, string>, interrupted: AbortSignal) {
-    this.#directories = directories;
+  /** The result and the output of each step go to the directory, under the step's name and the digest of its inputs. */
+  constructor(directory: string, digestOf: (inputs: StepInputs) => string, interrupted: AbortSignal) {
+    this.#directory = directory;
+    this.#digestOf = digestOf;
     this.#interrupted = interrupted;
   }
 
-  #basePathOf({ name, inputs = 'all' }: Step): string {
-    return join(this.#directories[inputs], name);
+  #basePathOf({ name, inputs = EVERY_FILE }: Step): string {
+    return join(this.#directory, `${name}.${this.#digestOf(inputs)}`);
   }
 
   resultOf(step: Step): StepResult | undefined {
@@ -133,14 +133,14 @@ export class StepRunner {
     const [log, report] = [`${base}.${attempts}.log`, `${base}.json`];
     mkdirSync(dirname(base), { recursive: true });
     rmSync(report, { force: true });
-    const reporters = step.isVitest ? ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`] : [];
+    const reporters = step.tests ? ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`] : [];
     const begun = performance.now();
     // Vitest skips its teardown hooks on a signal, which would leave daemons running, so such a step runs to its end.
-    const interrupted = step.isVitest ? undefined : this.#interrupted;
+    const interrupted = step.tests ? undefined : this.#interrupted;
     const hasSucceeded = await execute({ ...step, command: [...step.command, ...reporters] }, log, interrupted);
     if (interrupted?.aborted) return null;
 
-    const failures = existsSync(report) ? readTestResults(report, step.isTaggedOnly ? 'tagged' : 'all').failures : [];
+    const failures = existsSync(report) ? readTestResults(report, step.tests!).failures : [];
     if (!hasSucceeded && failures.length === 0)
       failures.push(readFileSync(log, 'utf8').split('\n').slice(-20).join('\n'));
     const seconds = Math.round((performance.now() - begun) / 1000);

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';
+import type { StepInputs } from './file-digests.js';
 
 const ROOT = fileURLToPath(packageRoot());
 
@@ -19,8 +20,15 @@ const READS_MANUAL = /\.md\b|\bmkdocs\b|\bpictures\/|'docs'|'(?:ls-files|clone|p
 /** This file names the manual only as a part of the released commits, which never change. */
 const RELEASES = 'test/release.ts';
 
+/** This matches the quoted path of a test file, up to its extension. */
+const TEST_FILE_PATH = /(?<=['"`])test\/[\w/.-]+\.test(?=(?:\.[jt]s)?['"`])/g;
+/** This matches the list of all test files, and a pattern that searches for them. */
+const LISTS_TEST_FILES = /\btestFiles\(|\\\.test\\\.ts/;
+/** This file lists the test files, but most tests import it only for the name of the tag. */
+const SUITES = 'test/suites.ts';
+
 const USES_SEED = /\/seed\.js'|'fast-check'/;
-const HAS_TAGS = /\btags\b/;
+const HAS_TAGS = /\btags(?:[:,]| })/;
 
 const codeCache = new Map<string, string>();
 
@@ -51,8 +59,17 @@ function modulesOf(path: string): string[] {
 }
 
 /** The product names pages of the manual in its messages, but only tests and packaging read them. */
-export function readsManual(path: string): boolean {
+function readsManual(path: string): boolean {
   return modulesOf(path).some((module) => module !== RELEASES && READS_MANUAL.test(codeOf(module)));
+}
+
+/** Returns what a step reads that runs these test files or programs. */
+export function inputsOf(...paths: string[]): StepInputs {
+  const manual = paths.some(readsManual);
+  const modules = paths.flatMap(modulesOf).filter((module) => module !== SUITES);
+  if (modules.some((module) => LISTS_TEST_FILES.test(codeOf(module)))) return { manual, testFiles: 'all' };
+  const named = modules.flatMap((module) => codeOf(module).match(TEST_FILE_PATH) ?? []).map((path) => `${path}.ts`);
+  return { manual, testFiles: [...modules.filter((module) => module.endsWith('.test.ts')), ...named] };
 }
 
 export function usesSeed(path: string): boolean {

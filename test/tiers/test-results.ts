@@ -18,7 +18,7 @@ const abridged = (text: string): string =>
   text.length <= 4000 ? text : `${text.slice(0, 1000)}\n...\n${text.slice(-3000)}`;
 
 /** Which tests a run should have executed, by whether they have the release tag. */
-type Selection = 'all' | 'tagged' | 'untagged';
+export type Selection = 'all' | 'tagged' | 'untagged';
 
 function isSelected(tags: readonly string[], selection: Selection): boolean {
   return selection === 'all' || selection === (tags.includes(RELEASE_TAG) ? 'tagged' : 'untagged');

@@ -6,7 +6,6 @@
  * @module-tag release
  */
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -26,7 +25,7 @@ import {
   type Release,
 } from '../../release.js';
 import { repetitions } from '../../repetitions.js';
-import { SEED } from '../../seed.js';
+import { inSeededOrder } from '../../sample.js';
 
 const RECORDING_TIMEOUT_MS = 3_600_000;
 
@@ -36,14 +35,10 @@ function countEvents(path: string): number {
 }
 
 function sampleOf(scenarios: Record<string, () => string>): (Scenario & { file: string; text: string })[] {
-  const rank = (path: string): string =>
-    createHash('sha256')
-      .update(`${SEED} ${basename(path)}`)
-      .digest('hex');
   // With a single scenario, `--record` would create no subdirectory for it.
   const size = Math.max(2, repetitions(Object.keys(scenarios).length));
   const sample = [];
-  for (const path of Object.keys(scenarios).sort((a, b) => rank(a).localeCompare(rank(b)))) {
+  for (const path of inSeededOrder(Object.keys(scenarios), basename)) {
     const text = scenarios[path]!();
     const scenario = parseScenario(text, path);
     if (scenario.labs.includes('simulator')) sample.push({ ...scenario, file: basename(path), text });
