@@ -27,7 +27,7 @@ const LISTS_TEST_FILES = /\btestFiles\(|\\\.test\\\.ts/;
 /** This file lists the test files, but most tests import it only for the name of the tag. */
 const SUITES = 'test/suites.ts';
 
-const USES_SEED = /\/seed\.js'|'fast-check'/;
+const USES_SEED = /\/seed\.js'|from\s'fast-check'/;
 const HAS_TAGS = /\btags(?:[:,]| })/;
 
 const codeCache = new Map<string, string>();
