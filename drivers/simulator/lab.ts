@@ -474,9 +474,13 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   /** Returns how many requests were lost, and how many sessions were reset, since that scenario time. */
   trafficSince(from: Ms): { lost: number; reset: number } {
-    const count = (kind: 'lostAt' | 'resetAt'): number =>
-      this.#clients(({ load }) => load?.[kind] ?? []).filter((at) => at - this.#zero >= from).length;
-    return { lost: count('lostAt'), reset: count('resetAt') };
+    const lost = this.#clients(({ load }) => load?.lostAt ?? []).filter((at) => at - this.#zero >= from);
+    return { lost: lost.length, reset: this.resets().filter(({ at }) => at >= from).length };
+  }
+
+  /** Returns the resets of the clients' sessions, in scenario time. */
+  resets(): { client: string; address: string; at: Ms }[] {
+    return this.#clients(({ load }) => load?.resets ?? []).map((reset) => ({ ...reset, at: reset.at - this.#zero }));
   }
 
   announcements(): ObservedAnnouncement[] {

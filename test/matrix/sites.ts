@@ -19,7 +19,14 @@ export interface Site {
   hasIpv6?: true;
   /** The number of virtual IPs on each client network. The default is one. */
   virtualIps?: number;
-  /** Further keys of the configuration file: for each client network, for the package, and at the top level. */
+  /** Each further node prefers a package of its own, which is named after it. */
+  hasPackageOnEachNode?: true;
+  /** The programs of the package `vip`. */
+  programs?: readonly unknown[];
+  hasNoDefaultRoute?: true;
+  /** This many clients use every package, and each keeps a connection open. By default, there is one without a connection. */
+  clients?: number;
+  /** Further keys of the configuration file: for each client network, for each package, and at the top level. */
   settings?: { net?: object; package?: object; cluster?: object };
 }
 
@@ -36,6 +43,9 @@ export const SITES: Record<string, Site> = {
   suppression: { nics: ['eth0', 'eth1'], suppressesArp: true },
   gateway: { nics: ['eth0', 'wan0'] },
 };
+
+/** `baton init` writes this timing on a virtual machine. */
+export const VM_TIMING = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
 
 export const VIRTUAL_IP = '10.77.0.100';
 export const VIRTUAL_IPV6 = 'fd77::100';
@@ -61,6 +71,8 @@ export const nodesOf = ({ quorum }: Site): string[] => [
   'beta',
   ...(quorum === 'three-nodes' ? ['gamma'] : []),
 ];
+export const clientsOf = ({ clients = 1 }: Site): string[] =>
+  Array.from({ length: clients }, (_, i) => (i === 0 ? 'client' : `client${i + 1}`));
 export const isGateway = ({ nics }: Site): boolean => nics.includes('wan0');
 export const hasTrunk = ({ nics, standbyPorts }: Site): boolean =>
   nics.includes('eth1') && standbyPorts !== 'other-vlan';
@@ -171,11 +183,21 @@ function bondOf({ kind, primary, hash }: NonNullable<Site['bond']>): object {
   return { ports: ['eth0', 'eth1'], ...(kind === 'active-backup' ? { primary } : { kind: 'lacp', hash }) };
 }
 
+function furtherPackages(site: Site): { node: string; address: string }[] {
+  const nodes = site.hasPackageOnEachNode ? nodesOf(site).slice(1) : [];
+  return nodes.map((node, i) => ({ node, address: `10.77.0.${110 + i}` }));
+}
+
 function topologyOf(site: Site): object {
   const host = (number: number, probes: string[] = []): object => ({
     switch: 'left',
     addresses: lanAddresses(site, number),
     probes,
+  });
+  const used = [VIRTUAL_IP, ...furtherPackages(site).map(({ address }) => address)];
+  const client = (number: number): object => ({
+    ...host(number, site.hasIpv6 ? [...used, VIRTUAL_IPV6] : used),
+    ...(site.clients !== undefined && { sessions: used.map((to) => ({ to, count: 1, every: '500ms' })) }),
   });
   const lanNic = site.bond ? 'bond0' : 'eth0';
   const route = isGateway(site) ? 'default via 203.0.113.254 dev wan0' : `default via 10.77.0.254 dev ${lanNic}`;
@@ -186,9 +208,9 @@ function topologyOf(site: Site): object {
     trunks: hasTrunk(site) ? ['left-right'] : [],
     nodes: forEachNode(Object.fromEntries(site.nics.map((nic) => [nic, switchOf(nic)]))),
     ...(site.bond && { lags: forEachNode({ bond0: bondOf(site.bond) }) }),
-    routes: forEachNode([route]),
+    routes: forEachNode(site.hasNoDefaultRoute ? [] : [route]),
     clients: {
-      client: host(50, site.hasIpv6 ? [VIRTUAL_IP, VIRTUAL_IPV6] : [VIRTUAL_IP]),
+      ...Object.fromEntries(clientsOf(site).map((name, i) => [name, client(50 - i)])),
       router: isGateway(site) ? { switch: 'wan', addresses: ['203.0.113.254/24'] } : host(254),
       // This host asks for an address that nobody has, and so provides the broadcasts of an ordinary LAN.
       ...(isGateway(site) && { printer: host(51, ['10.77.0.99']) }),
@@ -199,7 +221,7 @@ function topologyOf(site: Site): object {
 }
 
 function clusterOf(site: Site): object {
-  const { nics, quorum, virtualIps = 1, settings = {} } = site;
+  const { nics, quorum, virtualIps = 1, programs, settings = {} } = site;
   const lanNics = site.bond
     ? { primary: 'bond0' }
     : { primary: 'eth0', ...(nics.includes('eth1') && { standby: ['eth1'] }) };
@@ -213,6 +235,17 @@ function clusterOf(site: Site): object {
     ...(isGateway(site) ? [{ address: `203.0.113.${100 + i}`, net: 'wan' }] : []),
   ]).flat();
   if (site.hasIpv6) resources.push({ address: VIRTUAL_IPV6, net: 'lan' });
+  const packageOn = (first: string, keys: object): object => ({
+    nodes: [first, ...nodesOf(site).filter((node) => node !== first)],
+    ...keys,
+    checks: [{ tcp: 80 }],
+    ...settings.package,
+  });
+  const packages: Record<string, object> = {
+    vip: packageOn('alpha', programs ? { resources: [...resources, ...programs], exclusive: false } : { resources }),
+  };
+  for (const { node, address } of furtherPackages(site))
+    packages[`${node}-vip`] = packageOn(node, { resources: [{ address, net: 'lan' }] });
   return {
     ...settings.cluster,
     ...(quorum === undefined && { quorum: 'none', onTargetLoss: 'keep' }),
@@ -223,7 +256,7 @@ function clusterOf(site: Site): object {
       ...(isGateway(site) && { wan: { heartbeat: 'public', targets: ['203.0.113.254'], ...settings.net } }),
     },
     nodes: Object.fromEntries(nodesOf(site).map((node, i) => [node, netsOfNode(i + 1)])),
-    packages: { vip: { nodes: nodesOf(site), resources, checks: [{ tcp: 80 }], ...settings.package } },
+    packages,
   };
 }
 

@@ -41,9 +41,10 @@ export interface ClientSession {
 export class ClientLoad {
   /** The connections that the client has not seen end. */
   readonly sessions = new Map<string, ClientSession>();
-  /** The times at which lost requests were sent, and at which established connections were reset. */
+  /** The times at which lost requests were sent. */
   readonly lostAt: Ms[] = [];
-  readonly resetAt: Ms[] = [];
+  /** The resets of established connections. */
+  readonly resets: { client: string; address: string; at: Ms }[] = [];
   readonly #host: Host;
   readonly #servers: ReadonlyMap<string, Host>;
   readonly #random: Random;
@@ -130,7 +131,7 @@ export class ClientLoad {
     this.#receivers.set(connection, ({ flag }) => {
       if (flag === 'syn') establish();
       if (flag === 'rst' && session.server !== null) {
-        this.resetAt.push(clock.now);
+        this.resets.push({ client: name, address: plan.to, at: clock.now });
         sim.onTraffic?.({ kind: 'reset', ...session, server: session.server.name });
       }
       if (flag === 'rst' || flag === 'fin') end();

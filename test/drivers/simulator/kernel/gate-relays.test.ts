@@ -176,13 +176,13 @@ describe('a drain', () => {
     run(500);
     expect(servers()).toEqual(['alpha', 'alpha', 'beta']);
     expect([...accepting].sort()).toEqual(['alpha', 'beta']);
-    expect(load.resetAt).toEqual([]);
+    expect(load.resets).toEqual([]);
   });
 
   test('a reset reaches silent clients too, and they reconnect to the destination node', () => {
     expect(countConnections('reset')).toBe(2);
     run(100);
-    expect(load.resetAt).toHaveLength(2);
+    expect(load.resets).toHaveLength(2);
     expect(servers()).toEqual(['beta', 'beta']);
     expect(countConnections('keep')).toBe(0);
   });
