@@ -87,10 +87,19 @@ function buildOwnReport(context: HealthContextWithoutActions, bond: BondState): 
   };
 }
 
+/**
+ * A node that has lost its lease can take over from a peer that yields only if it hears that peer's heartbeats. Otherwise,
+ * each would wait for the other.
+ */
+function isIdle({ env, state }: HealthContextWithoutActions): boolean {
+  const hearsPeer = Object.values(state.peers).some(({ health }) => health === 'alive');
+  return Object.values(env.jobs).every((job) => job.state === 'halted' || (job.state === 'suspended' && !hearsPeer));
+}
+
 /** A node that has the dead member itself serves only some clients, so it must not keep a clean peer from taking over. */
 function servesAndReachesTarget(context: HealthContextWithoutActions): boolean {
   const { env, state, now } = context;
-  if (Object.values(env.jobs).every((job) => job.state === 'halted') || hasWorseBondThanPeer(state)) return false;
+  if (isIdle(context) || hasWorseBondThanPeer(state)) return false;
   return reachesPingTarget(env, state, now) === true && clientAccess(context) !== 'cut-off';
 }
 

@@ -52,6 +52,13 @@ function withoutFlags(lab: SimulatorLab, bytes: Uint8Array): Uint8Array {
   return frame;
 }
 
+export const SECOND_VIRTUAL_IP = '10.77.0.110';
+
+export function addPackageOnBeta({ cluster }: Scenario): void {
+  const mail = { nodes: ['beta', 'alpha'], resources: [{ address: SECOND_VIRTUAL_IP, net: 'public' }] };
+  Object.assign(cluster['packages'] as object, { mail });
+}
+
 interface Options {
   net?: object;
   before?: Step[];

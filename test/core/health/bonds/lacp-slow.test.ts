@@ -3,7 +3,15 @@ import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import { ETHERTYPE_ARP, ETHERTYPE_MEMBER_POLL } from '../../../../src/core/wire/ethernet.js';
 import { decodeEchoFrame } from '../../../../src/core/wire/icmp-echo.js';
 import { MEMBER_PING_ID } from '../../../../src/core/wire/member-poll.js';
-import { filterPolls, isolatePorts, sendPollsOfLastRelease, startBondedPair, type Step } from './bonded-pair.js';
+import {
+  addPackageOnBeta,
+  filterPolls,
+  isolatePorts,
+  SECOND_VIRTUAL_IP,
+  sendPollsOfLastRelease,
+  startBondedPair,
+  type Step,
+} from './bonded-pair.js';
 
 const start = (options?: Parameters<typeof startBondedPair>[1]) => startBondedPair('lacp-member-dead', options);
 
@@ -63,6 +71,19 @@ describe('in a pair without a quorum', () => {
     expect(await outageMs(`drop both beta.${nic}`, 'wait 4', `heal drop both beta.${nic}`, 'wait 2')).toBe(0);
     expect([holders(), blamed()]).toEqual([['alpha'], [`beta.${nic}`]]);
   });
+
+  test.each([1, 5, 7])(
+    'nodes with a package each do not both yield when the heartbeats are lost, with hash %i',
+    async (hash) => {
+      const { play, lab } = await startPair({ bond: { hash }, edit: addPackageOnBeta });
+      const holderCounts = () =>
+        [VIRTUAL_IP, SECOND_VIRTUAL_IP].map((address) => lab.watcher.answering(address).length);
+      await play('drop both alpha.eth1', 'wait 8');
+      expect(holderCounts()).toEqual([1, 1]);
+      await play('heal drop both alpha.eth1', 'wait 3');
+      expect(holderCounts()).toEqual([1, 1]);
+    },
+  );
 
   test('a standby that only misses the heartbeats stays idle with the fast timing too', async () => {
     const edit = ({ cluster }: Scenario) => void (cluster['timing'] = 'fast');
