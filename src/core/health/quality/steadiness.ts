@@ -1,9 +1,10 @@
 /**
  * Determines for how long a local NIC is known to have worked, which a peer with a flapping link needs to know before it
  * hands over its packages. A NIC that keeps its carrier cannot tell that peer's outages from those of a shared switch,
- * unless a third party bears witness: a ping target, the default gateway, another host, or a further NIC of the cluster.
+ * unless a third party bears witness: a ping target, the default gateway, or a further NIC of the cluster. If the NIC has
+ * neither a target nor a gateway, its carrier has to suffice.
  */
-import type { Ms } from '../../input.js';
+import type { Ms, NicObservation } from '../../input.js';
 import { arpRequest } from '../../wire/arp.js';
 import { decodeEthernet } from '../../wire/ethernet.js';
 import { ipFamily } from '../../wire/ip.js';
@@ -43,9 +44,13 @@ export function watchWitnesses(context: HealthContext, net: NetState, quality: N
   }
 }
 
+function gatewayOf(observed: NicObservation | undefined): string | undefined {
+  return observed && defaultRoutesOver(observed).find(({ gateway }) => gateway !== undefined)?.gateway;
+}
+
 function askGateway({ env, now, out }: HealthContext, nic: NicState, own: NicQuality): void {
   const observed = env.host[nic.nic];
-  const address = observed && defaultRoutesOver(observed).find(({ gateway }) => gateway !== undefined)?.gateway;
+  const address = gatewayOf(observed);
   if (observed === undefined || address === undefined || nic.link !== 'up') return;
   const sender = ipFamily(address) === 4 ? ownSenderAddress(env, observed.addresses, address) : null;
   if (sender === undefined || !admitRequest(nic, 'steady', now)) return;
@@ -74,15 +79,23 @@ export function readGatewayReply(
 
 function hasWitness(nic: NicState, { gateway, aloneSince }: Partial<NicQuality>, now: Ms): boolean {
   if (liveTargets(nic, now).length > 0 || isRecent(gateway?.answeredAt, now)) return true;
-  if (isRecent(aloneSince, now)) return (nic.hostHeardAt ?? NEVER) > aloneSince!;
+  if (isRecent(aloneSince, now)) return false;
   const heard = Object.entries(nic.hears).filter(([, { at }]) => isRecent(at, now));
   return new Set(heard.map(([key]) => nodeOf(key))).size > 1;
 }
 
-export function steadyTimeMs({ state, now }: HealthContextWithoutActions, nic: NicState): Ms {
+/** A standby NIC has no routes of its own, so the gateway of any NIC on the network counts. */
+function hasTargetOrGateway({ env, state }: HealthContextWithoutActions, nic: NicState): boolean {
+  const hasGateway = state.nets[nic.net]!.nics.some((name) => gatewayOf(env.host[name]) !== undefined);
+  return hasGateway || Object.keys(nic.targets).length > 0;
+}
+
+export function steadyTimeMs(context: HealthContextWithoutActions, nic: NicState): Ms {
+  const { state, now } = context;
   const quality = state.quality?.nets[nic.net];
   const own: Partial<NicQuality> = quality?.nics[nic.nic] ?? {};
   // A link that has flapped within the window is no better for its pause. Packages would otherwise chase links that flap in turn.
-  if (nic.verdict.health === 'down' || quality?.flapping?.isProven || !hasWitness(nic, own, now)) return 0;
+  if (nic.verdict.health === 'down' || quality?.flapping?.isProven) return 0;
+  if (!hasWitness(nic, own, now) && hasTargetOrGateway(context, nic)) return 0;
   return now - Math.max(state.startedAt, nic.waitingSince, own.targetsLostAt ?? NEVER);
 }

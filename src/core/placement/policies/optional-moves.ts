@@ -8,6 +8,7 @@
  */
 import type { Package } from '../../../config/cluster.js';
 import { placementReasons } from '../../membership/member.js';
+import { moveOf } from '../../membership/moves/move.js';
 import type { PlacementCause } from '../../reporting/placement-causes.js';
 import type { Reason } from '../../reporting/reason.js';
 import { chooseBestNode } from '../candidates/choice.js';
@@ -39,10 +40,12 @@ const PROPOSERS: readonly Proposer[] = [proposeLeavingWithoutIpv6, proposeLeavin
 
 /** Returns null unless the package, with those that depend on it, should make an optional move off `node` now. */
 export function decideOptionalMove(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, candidate, allowed } = inputs;
+  const { snapshot, orders, placements, candidate, allowed } = inputs;
   if (candidate.dependsOn.length > 0) return null;
   const begun = continueMove(inputs, node);
   if (begun !== null) return begun;
+  // A prepared move can be redirected only by way of its source node, which may have just failed its trial.
+  if (snapshot.sourceNodes[candidate.name] && moveOf(placements[candidate.name]).is === 'prepared') return null;
   const group = dependencyGroup(snapshot.packages, candidate);
   const proposals = PROPOSERS.flatMap((propose) => group.flatMap((it) => propose(snapshot, it, group, node) ?? []));
   if (proposals.length === 0 || !canMoveAutomatically(inputs) || !isPackageEnabled(inputs)) return null;

@@ -3,9 +3,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
-import { scenarioKeysOf, VIRTUAL_IP, type Site } from '../../../matrix/sites.js';
+import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING, type Site } from '../../../matrix/sites.js';
 
-const VM_TIMING = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
 const TWO_PORTS = { ports: [80, 443], reachability: { failover: true } };
 const flap = (node: string, times: number): string => `flap ${node}.eth0 1s 1s ${times}`;
 
@@ -47,6 +46,13 @@ describe('a move into a firewall is undone, and is not repeated', () => {
     expect(await avoided()).toContainEqual(
       expect.objectContaining({ cause: 'was-unreachable', node: 'beta', times: 1 }),
     );
+  });
+
+  test('also on the way to a third node', async () => {
+    const { inject, play, moves } = await start({ cluster: {} }, { quorum: 'three-nodes' });
+    await inject('block-port beta 80');
+    await play('loss 20% alpha.eth0', 20);
+    expect(moves()).toEqual(['lossy-link beta', 'moved-back alpha', 'lossy-link gamma']);
   });
 
   test('until the operator reports the repair', async () => {
@@ -128,8 +134,23 @@ describe('without a ping target', () => {
     expect(moves()).toEqual(['lossy-link beta']);
   });
 
-  test('nothing moves if the standby keeps its carrier, but shares the outages', async () => {
-    const { inject, heal, wait, moves, lab } = await start(NO_TARGETS);
+  test("without a gateway, only the active node's flapping moves the package, and its repair does not", async () => {
+    const { play, moves } = await start(NO_TARGETS, { hasNoDefaultRoute: true });
+    await play(flap('beta', 6), 45);
+    expect(moves()).toEqual([]);
+    await play(flap('alpha', 6), 45);
+    expect(moves()).toEqual(['lossy-link beta']);
+  });
+
+  test.for<{ why: string; site: Partial<Site>; expected: string[] }>([
+    { why: 'nothing moves, because the gateway shows it', site: {}, expected: [] },
+    {
+      why: 'the package moves once without a gateway',
+      site: { hasNoDefaultRoute: true },
+      expected: ['lossy-link beta'],
+    },
+  ])('if the standby keeps its carrier but shares the outages, $why', async ({ site, expected }) => {
+    const { inject, heal, wait, moves, lab } = await start(NO_TARGETS, site);
     const faults = ['cut alpha.eth0', 'switch-mute left'];
     for (let i = 0; i < 10; i++) {
       for (const fault of faults) await inject(fault);
@@ -137,7 +158,7 @@ describe('without a ping target', () => {
       for (const fault of faults) await heal(fault);
       await wait(1);
     }
-    expect((await lab.status('beta'))!.packages[0]!.netsLossy).toEqual(['lan']);
-    expect(moves()).toEqual([]);
+    if (expected.length === 0) expect((await lab.status('beta'))!.packages[0]!.netsLossy).toEqual(['lan']);
+    expect(moves()).toEqual(expected);
   });
 });
