@@ -8,11 +8,15 @@ import { withReleasedDaemons } from '../mutants/mixed-versions.js';
 import type { Mutant } from '../mutants/mutant.js';
 import { RELEASES, type Release } from '../release.js';
 import type { History } from './history.js';
+import { PLANTED_RULES, type PlantedRule } from './planted-rules.js';
 import type { play, Play } from './play.js';
 
-/** `current` is the source as it is, and `staying-put` is that source without its optional moves. */
-export type ContenderName = 'current' | 'staying-put' | Release;
-export const CONTENDER_NAMES: readonly ContenderName[] = ['current', 'staying-put', ...RELEASES];
+/** `current` is the source as it is, and `staying-put` is that source without its optional moves. A planted rule is added to it. */
+export type ContenderName = 'current' | 'staying-put' | PlantedRule | Release;
+const PLANTED = Object.keys(PLANTED_RULES) as PlantedRule[];
+export const CONTENDER_NAMES: readonly ContenderName[] = ['current', 'staying-put', ...PLANTED, ...RELEASES];
+
+const isPlanted = (name: ContenderName): name is PlantedRule => name in PLANTED_RULES;
 
 export interface Contender {
   name: ContenderName;
@@ -26,12 +30,13 @@ const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
 
 function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {
   if (name === 'current') return null;
+  if (isPlanted(name)) return { name, edits: PLANTED_RULES[name] };
   return name === 'staying-put' ? STAYING_PUT : withReleasedDaemons(name, 'true');
 }
 
 /** The candidate is compared with several references, but has to play each history only once. */
 function rememberingPlays(playAnew: typeof play): typeof play {
-  const plays = new WeakMap<History, Play[]>();
+  const plays = new WeakMap<History, Play[][]>();
   return async (history, timingSeed) => {
     const known = plays.get(history) ?? [];
     plays.set(history, known);

@@ -4,8 +4,9 @@
  */
 import { Random } from '../../drivers/simulator/random.js';
 import type { Ms } from '../../src/core/input.js';
+import { generatePrograms } from '../../src/simulation/explorer/programs.js';
 import { chance, pick, pickWeighted, shuffled } from '../../src/simulation/explorer/sampling.js';
-import { hasTrunk, nodesOf, SWITCHES, type NicName, type Site } from '../matrix/sites.js';
+import { hasTrunk, nodesOf, SWITCHES, VM_TIMING, type NicName, type Site } from '../matrix/sites.js';
 import { START_MS, type History, type TimedFault } from './history.js';
 
 const LAST_FAULT_MS: Ms = 22_000;
@@ -19,21 +20,23 @@ const LAYOUTS: readonly (readonly [number, NicName[]])[] = [
   [1, ['eth0', 'wan0']],
 ];
 
-/** `baton init` writes this timing on a virtual machine. */
-const VM_TIMING = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
-
-function generateSite(random: Random): Site {
+function generateSiteWithoutBonds(random: Random): Site {
   const quorum = pick(random, [undefined, undefined, undefined, 'arbiter', 'three-nodes'] as const);
+  const hasNoDefaultRoute = chance(random, 0.25);
   const ports = [{}, {}, { ports: [80] }, { ports: [80, 443], reachability: { failover: true } }];
   return {
     nics: pickWeighted(random, LAYOUTS),
     ...(quorum && { quorum }),
     ...(chance(random, 0.5) && { suppressesArp: true }),
     ...(chance(random, 0.15) && { hasIpv6: true }),
+    ...(chance(random, 0.4) && { hasPackageOnEachNode: true }),
+    ...(chance(random, 0.25) && { programs: generatePrograms(random, 'vip', [])['resources'] as unknown[] }),
+    ...(hasNoDefaultRoute && { hasNoDefaultRoute }),
+    clients: 2,
     virtualIps: pick(random, [1, 2, 2, 3]),
     settings: {
       net: {
-        ...(chance(random, 0.3) && { targets: [] }),
+        ...(chance(random, hasNoDefaultRoute ? 0.8 : 0.2) && { targets: [] }),
         ...(chance(random, 0.6) && { announceRate: pick(random, [5, 8]) }),
       },
       package: { ...pick(random, ports), ...(chance(random, 0.2) && { failback: 'automatic' }) },
@@ -42,11 +45,7 @@ function generateSite(random: Random): Site {
   };
 }
 
-/** One seed in ten has bonds. The seed itself decides, so that the draws for all other seeds do not depend on it. */
-const hasBonds = (seed: number): boolean => seed % 10 === 7;
-
-function addBonds(random: Random, site: Site): Site {
-  const kind = pick(random, ['active-backup', 'lacp', 'mlag'] as const);
+function addBonds(random: Random, site: Site, kind: NonNullable<Site['bond']>['kind']): Site {
   const details =
     kind === 'active-backup'
       ? {
@@ -59,8 +58,20 @@ function addBonds(random: Random, site: Site): Site {
     ...site,
     nics: site.nics.includes('hb0') ? ['eth0', 'eth1', 'hb0'] : ['eth0', 'eth1'],
     bond: { kind, ...details },
+    // The hash of an LACP bond can spare some clients.
+    clients: 4,
     settings: { ...site.settings, net },
   };
+}
+
+/** A pair without a quorum whose heartbeats pass through LACP bonds has rules of its own, so it gets a share of its own. */
+function generateSite(random: Random): Site {
+  const site = generateSiteWithoutBonds(random);
+  if (chance(random, 0.75)) return site;
+  if (chance(random, 0.4)) return addBonds(random, site, pick(random, ['active-backup', 'lacp', 'mlag'] as const));
+  delete site.quorum;
+  if (chance(random, 0.5)) site.hasPackageOnEachNode = true;
+  return addBonds(random, { ...site, nics: ['eth0'] }, 'lacp');
 }
 
 /** What a kind of fault may use. `node` and `nic` are a random node and one of its interfaces. */
@@ -120,6 +131,20 @@ function blockedService(random: Random, node: string): string {
   );
 }
 
+/** Configuration management makes the same mistake on all nodes, and the administrator then repairs only one of them. */
+function sharedMistake({ random, site, fromMs }: Occasion): TimedFault[] {
+  const others = ['service-off NODE vip', ...(site.hasIpv6 ? ['disable-ipv6 NODE'] : [])];
+  const mistake = chance(random, 0.75) ? blockedService(random, 'NODE') : pick(random, others);
+  const repaired = pick(random, nodesOf(site));
+  const repairedMs = fromMs + integer(random, 8000, 20_000);
+  return nodesOf(site).map((node) => ({
+    text: mistake.replace('NODE', node),
+    node,
+    fromMs,
+    ...(node === repaired && { repairedMs }),
+  }));
+}
+
 function lossyLink(occasion: Occasion): TimedFault[] {
   const { random, node, nic } = occasion;
   return onNode(occasion, `loss ${pick(random, [5, 20, 40])}% ${node}.${nic} ${pick(random, ['both', 'in', 'out'])}`);
@@ -153,7 +178,8 @@ function bondFault(occasion: Occasion): TimedFault[] {
 }
 
 const FAULT_KINDS: readonly ((occasion: Occasion) => TimedFault[])[] = [
-  // Links that work part of the time cause the optional moves, and a lone boot has rules of its own, so they count twice.
+  // Links that work part of the time cause the optional moves, and a lone boot and a shared mistake have rules of their
+  // own, so they count twice.
   flappingLink,
   flappingLink,
   lossyLink,
@@ -163,6 +189,9 @@ const FAULT_KINDS: readonly ((occasion: Occasion) => TimedFault[])[] = [
   flappingSwitch,
   sharedPart,
   impairedCard,
+  sharedMistake,
+  sharedMistake,
+  ({ node, fromMs }) => [{ text: `restart ${node}`, node, fromMs }],
   (it) => onNode(it, `${pick(it.random, ['cut', 'cut', 'drop in', 'drop out', 'drop both'])} ${it.node}.${it.nic}`),
   (it) => onNode(it, `power-off ${it.node}`),
   (it) => onNode(it, `service-off ${it.node} vip`),
@@ -181,7 +210,7 @@ function conflict(a: TimedFault, b: TimedFault): boolean {
 
 export function generateHistory(seed: number): History {
   const random = new Random(seed);
-  const site = hasBonds(seed) ? addBonds(random, generateSite(random)) : generateSite(random);
+  const site = generateSite(random);
   const nodes = nodesOf(site);
   const faults: TimedFault[] = [];
   // A standby node can have a fault for months before anything depends on it.
@@ -210,7 +239,8 @@ export function generateHistory(seed: number): History {
     } as const;
     faults.push(...onNode(occasion, `disable-ipv6 ${occasion.node}`));
   }
-  for (let left = integer(random, 2, 5); left > 0; left--) {
+  // Many further faults would hide what a bond's own fault does.
+  for (let left = site.bond ? integer(random, 0, 3) : integer(random, 2, 5); left > 0; left--) {
     // The package starts on the first node, and its clients arrive on eth0.
     const node = chance(random, 0.3) ? nodes[0]! : pick(random, nodes);
     const nic = chance(random, 0.6) ? 'eth0' : pick(random, site.nics);

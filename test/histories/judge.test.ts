@@ -10,7 +10,8 @@ function played(arrivals: Record<number, string>, down: [number, number][], held
   const entries = Object.entries(arrivals).map(([at, node]) => ({ node, fromMs: Number(at) * 1000 }));
   return {
     stays: entries.map((stay, i) => ({ ...stay, toMs: entries[i + 1]?.fromMs ?? END_MS })),
-    downtime: down.map(([from, to]) => ({ fromMs: from * 1000, toMs: to * 1000 })),
+    clients: [{ downtime: down.map(([from, to]) => ({ fromMs: from * 1000, toMs: to * 1000 })), resets: [] }],
+    restarts: [],
     held: [{ fromMs: 0, toMs: heldUntil * 1000 }],
   };
 }
@@ -19,6 +20,19 @@ const historyOf = (faults: History['faults']): History => ({ seed: 1, site: { ni
 const cutOfBetaAt = (seconds: number) => [{ text: 'cut beta.eth0', node: 'beta', fromMs: seconds * 1000 }];
 const STAYS = played({ 0: 'alpha' }, []);
 const MOVES = { 0: 'alpha', 10: 'beta' };
+const DOWN = played({ 0: 'alpha' }, [[10, 50]]);
+const withResetAt = (seconds: number, play: Play): Play => ({
+  ...play,
+  clients: [{ ...play.clients[0]!, resets: [seconds * 1000] }],
+});
+const withClientsOf = (...plays: Play[]): Play => ({ ...plays[0]!, clients: plays.flatMap(({ clients }) => clients) });
+const blocksWithRepairOf = (repaired: string) =>
+  ['alpha', 'beta'].map((node) => ({
+    text: `block-port ${node} 80`,
+    node,
+    fromMs: 7000,
+    ...(node === repaired && { repairedMs: 25_000 }),
+  }));
 
 test.each([
   { why: 'it is within the spread', candidate: played({ 0: 'alpha' }, [[10, 12]]), verdict: { is: 'no-worse' } },
@@ -33,29 +47,88 @@ test.each([
   },
   {
     why: 'a harmful move is undone in time',
-    candidate: played({ ...MOVES, 18: 'alpha' }, [[10, 18]]),
+    candidate: played({ ...MOVES, 18: 'alpha' }, [[9, 18]]),
     verdict: { is: 'trade-off', kinds: ['move-undone'] },
   },
   {
+    why: 'the clients had lost nothing before that move',
+    candidate: played({ ...MOVES, 18: 'alpha' }, [[10, 18]]),
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'only the second client suffers',
+    candidate: withClientsOf(STAYS, DOWN),
+    reference: withClientsOf(STAYS, STAYS),
+    kind: 'same-node-serves-worse',
+  },
+  {
+    why: 'the hash spares another client',
+    candidate: withClientsOf(STAYS, DOWN),
+    reference: withClientsOf(DOWN, STAYS),
+    verdict: { is: 'no-worse' },
+  },
+  {
+    why: 'a needless move resets a connection',
+    candidate: withResetAt(10, played(MOVES, [])),
+    kind: 'needless-disruption',
+  },
+  {
+    why: 'a needless move restarts a program',
+    candidate: { ...played(MOVES, []), restarts: [10_000] },
+    kind: 'needless-disruption',
+  },
+  {
+    why: 'the reset ends an outage',
+    candidate: withResetAt(10, played(MOVES, [])),
+    reference: DOWN,
+    verdict: { is: 'no-worse' },
+  },
+  {
+    why: 'the reset follows a loss of multicast',
+    candidate: withResetAt(10, played(MOVES, [])),
+    faults: [{ text: 'drop-multicast in alpha.eth0', node: 'alpha', fromMs: 7000 }],
+    verdict: { is: 'trade-off', kinds: ['multicast-loss-left'] },
+  },
+  {
+    why: 'the candidate has less downtime, but is down at the end',
+    candidate: played({ 0: 'alpha' }, [[49, 50]]),
+    reference: played({ 0: 'alpha' }, [[10, 30]]),
+    verdict: { is: 'worse', endsDown: true },
+  },
+  {
+    why: 'two nodes are blocked, and the package stays on the second',
+    candidate: played(MOVES, [[7, 50]]),
+    reference: played({ 0: 'alpha' }, [[7, 25]]),
+    faults: blocksWithRepairOf('alpha'),
+    verdict: { is: 'trade-off', kinds: ['blocked-on-two-nodes'] },
+  },
+  {
+    why: 'it returns to the first instead, which is not repaired',
+    candidate: played({ ...MOVES, 18: 'alpha' }, [[7, 50]]),
+    reference: played(MOVES, [[7, 25]]),
+    faults: blocksWithRepairOf('beta'),
+    verdict: { is: 'worse', endsDown: true },
+  },
+  {
     why: 'it is undone too late',
-    candidate: played({ ...MOVES, 23: 'alpha' }, [[10, 23]]),
+    candidate: played({ ...MOVES, 23: 'alpha' }, [[9, 23]]),
     kind: 'moved-to-worse-node',
   },
   {
     why: 'the history ends before it can be undone',
-    candidate: played({ 0: 'alpha', 45: 'beta' }, [[45, 50]]),
+    candidate: played({ 0: 'alpha', 45: 'beta' }, [[44, 50]]),
     verdict: { is: 'trade-off', kinds: ['move-undone'] },
   },
   {
     why: 'it is undone late, because the new link flaps',
-    candidate: played({ ...MOVES, 35: 'alpha' }, [[10, 35]]),
+    candidate: played({ ...MOVES, 35: 'alpha' }, [[9, 35]]),
     faults: [{ text: 'flap beta.eth0 1s 1s 9', node: 'beta', fromMs: 12_000 }],
-    verdict: { is: 'trade-off', kinds: ['trial-interrupted', 'fault-after-move'] },
+    verdict: { is: 'trade-off', kinds: ['trial-interrupted'] },
   },
   {
     why: 'it is undone, but repeated',
     candidate: played({ ...MOVES, 14: 'alpha', 20: 'beta', 24: 'alpha' }, [
-      [10, 14],
+      [9, 14],
       [20, 24],
     ]),
     kind: 'moved-to-worse-node',
@@ -107,7 +180,7 @@ test.each([
 ])('a history that is worse with the timing seeds $worseWith is $is', async ({ worseWith, is }) => {
   const contender = (seeds: number[]): Contender => ({
     name: 'current',
-    play: (_, seed) => Promise.resolve(seeds.includes(seed) ? played(MOVES, [[10, 50]]) : STAYS),
+    play: (_, seed) => Promise.resolve([STAYS, seeds.includes(seed) ? played(MOVES, [[10, 50]]) : STAYS]),
   });
   expect(await judgeHistory(historyOf([]), contender(worseWith), contender([]))).toMatchObject({ is });
 });

@@ -1,6 +1,6 @@
 /**
  * `npm run histories` plays random histories with a candidate and with each reference, and prints those in which the
- * candidate serves its client worse. It exits with code 1 if there is one, and with code 2 for a usage error.
+ * candidate serves its clients worse. It exits with code 1 if there is one, and with code 2 for a usage error.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,8 +58,8 @@ function parseOptions(): Options {
   }
 }
 
-function describeHarm({ kind, candidateMs, referenceMs }: Harm, reference: Contender): string {
-  return `${kind}, with ${candidateMs} ms of downtime against ${referenceMs} ms for ${reference.name}`;
+function describeHarm({ kind, candidateMs, referenceMs, endsDown }: Harm, reference: Contender): string {
+  return `${kind}, with ${candidateMs} ms of downtime against ${referenceMs} ms for ${reference.name}${endsDown ? ', and down at the end' : ''}`;
 }
 
 async function saveShortened(history: History, found: Harm, reference: Contender, directory: string): Promise<void> {
@@ -91,8 +91,10 @@ for (let seed = options.first; seed <= options.last; seed++) {
   const history = generateHistory(seed);
   for (const reference of references) {
     const verdict = await judgeHistory(history, candidate, reference);
-    const what = `${verdict.is === 'trade-off' ? verdict.kinds.join('+') : verdict.is} against ${reference.name}`;
-    counts.set(what, (counts.get(what) ?? 0) + 1);
+    for (const outcome of verdict.is === 'trade-off' ? verdict.kinds : [verdict.is]) {
+      const what = `${outcome} against ${reference.name}`;
+      counts.set(what, (counts.get(what) ?? 0) + 1);
+    }
     if (verdict.is !== 'worse') continue;
     process.exitCode = 1;
     console.log(`seed ${seed}: ${describeHarm(verdict, reference)}: ${describeFaults(history)}`);

@@ -8,7 +8,9 @@ function withoutKey<T extends object>(object: T, key: string): T {
 
 function plainerSites(site: Site): Site[] {
   const { settings = {} } = site;
-  const keys = ['suppressesArp', 'virtualIps'].filter((key) => key in site);
+  const keys = ['suppressesArp', 'virtualIps', 'hasPackageOnEachNode', 'programs', 'hasNoDefaultRoute'].filter(
+    (key) => key in site,
+  );
   const withFewerSettings = Object.entries(settings).flatMap(([section, values]) =>
     Object.keys(values).map((key) => ({ ...site, settings: { ...settings, [section]: withoutKey(values, key) } })),
   );

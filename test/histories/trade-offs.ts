@@ -2,8 +2,10 @@
  * Lists the ways in which the candidate may serve its clients worse than the reference on purpose. Each is recognized from
  * the injected faults and from the nodes that the switch saw answering, and never from a daemon's own state.
  */
+import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
 import type { Ms } from '../../src/core/input.js';
-import type { Period } from '../../src/simulation/downtime/periods.js';
+import { clip, type Period } from '../../src/simulation/downtime/periods.js';
+import { isGateway } from '../matrix/sites.js';
 import type { History, TimedFault } from './history.js';
 import type { Play, Stay } from './play.js';
 
@@ -27,13 +29,31 @@ export function nodeAt({ stays }: Play, atMs: Ms): string | undefined {
 
 const UNDONE_WITHIN_MS: Ms = 12_000;
 
-/** Returns the first visits to a node that end with a return, or with the end of the history. */
-function trials({ candidate: { stays }, reference }: Comparison): Stay[] {
-  return stays.filter(({ node, toMs }, i) => {
-    const isFirstVisit = i > 0 && stays.findIndex((stay) => stay.node === node) === i;
-    const movesOn = i + 1 < stays.length && stays[i + 1]!.node !== stays[i - 1]?.node;
-    return isFirstVisit && !movesOn && nodeAt(reference, toMs) !== node;
-  });
+/** baton takes at most this long to act on a fault that clients notice. */
+const REACTION_MS: Ms = 15_000;
+
+const isActiveAt = ({ fromMs, repairedMs = Infinity }: TimedFault, atMs: Ms): boolean =>
+  fromMs <= atMs && atMs < repairedMs;
+
+/** Returns the stays that begin with the package's first move to a node, each with the node that it left. */
+function firstVisits({ stays }: Play): (Stay & { from: string })[] {
+  return stays.flatMap((stay, i) =>
+    i > 0 && stays.findIndex(({ node }) => node === stay.node) === i ? { ...stay, from: stays[i - 1]!.node } : [],
+  );
+}
+
+/** The gap that the move itself causes does not count. */
+function followsLoss({ clients, held }: Play, { fromMs }: Stay): boolean {
+  const releasedMs = Math.min(fromMs, held.findLast((it) => it.fromMs < fromMs)?.toMs ?? fromMs);
+  const before = { fromMs: fromMs - REACTION_MS, toMs: releasedMs - PORT_ATTEMPT_EVERY_MS };
+  return clients.some(({ downtime }) => clip(downtime, before).length > 0);
+}
+
+/** Returns the first visits to a node that follow a loss for the clients, and after which the reference is elsewhere. */
+function trials({ candidate, reference }: Comparison): Stay[] {
+  return firstVisits(candidate).filter(
+    (stay) => followsLoss(candidate, stay) && nodeAt(reference, stay.toMs) !== stay.node,
+  );
 }
 
 function undoneMoves(comparison: Comparison): Period[] {
@@ -47,6 +67,7 @@ function faultsAfterMoves({ history, candidate, reference }: Comparison): Period
 }
 
 const isFlap = ({ text }: TimedFault): boolean => text.startsWith('flap');
+const isBlock = ({ text }: TimedFault): boolean => /^(block|unbind)-/.test(text);
 const FLAP_AVOIDED_MS: Ms = 30_000;
 
 /** Returns the reference's returns to a node whose link had flapped, as far as the candidate has not followed them. */
@@ -55,7 +76,7 @@ function refusedReturns({ history, candidate, reference }: Comparison): Period[]
     history.faults.some((fault) => isFlap(fault) && fault.node === node && fault.fromMs < fromMs);
   // A node that serves nobody must be left even for a link that flaps.
   const isBlocked = (node: string | undefined): boolean =>
-    history.faults.some((fault) => fault.node === node && /^(block|unbind)-/.test(fault.text));
+    history.faults.some((fault) => fault.node === node && isBlock(fault));
   return reference.stays.slice(1).filter((stay) => {
     const node = nodeAt(candidate, stay.fromMs);
     return hasFlapped(stay) && node !== stay.node && !isBlocked(node);
@@ -73,7 +94,56 @@ function interruptedTrials(comparison: Comparison): Period[] {
   );
 }
 
+/** Returns the first moves off a node on which such a fault was active shortly before. */
+function movesAfter({ history, candidate }: Comparison, pattern: RegExp): Stay[] {
+  return firstVisits(candidate).filter(({ from, fromMs }) =>
+    history.faults.some(
+      ({ text, node = from, repairedMs = Infinity, ...fault }) =>
+        pattern.test(text) && node === from && fault.fromMs < fromMs && repairedMs > fromMs - REACTION_MS,
+    ),
+  );
+}
+
+function movesOffSharedFlaps(comparison: Comparison): Stay[] {
+  const { site } = comparison.history;
+  const { targets } = (site.settings?.net ?? {}) as { targets?: [] };
+  const hasOnlyCarrier = isGateway(site) || (site.hasNoDefaultRoute && targets?.length === 0);
+  return hasOnlyCarrier ? movesAfter(comparison, /^switch-/).slice(0, 1) : [];
+}
+
+/** Returns the time for which the package stays blocked after its first move from one blocked node to another. */
+function staysOnSecondBlockedNode({ history, candidate: { stays } }: Comparison): Period[] {
+  const blocksAt = (node: string | undefined, atMs: Ms): TimedFault[] =>
+    history.faults.filter((fault) => fault.node === node && isBlock(fault) && isActiveAt(fault, atMs));
+  const stay = stays.find(({ node, fromMs }, i) =>
+    [stays[i - 1]?.node, node].every((it) => blocksAt(it, fromMs).length > 0),
+  );
+  if (stay === undefined) return [];
+  const { node, fromMs, toMs } = stay;
+  return blocksAt(node, fromMs).map(({ repairedMs = Infinity }) => ({ fromMs, toMs: Math.min(toMs, repairedMs) }));
+}
+
+/** A trade-off with this bound excuses the resets and restarts of a move, but no downtime. */
+const ONLY_DISRUPTION: Ms = 0;
+
 export const TRADE_OFFS = {
+  'multicast-loss-left': {
+    reason: 'Lost multicast is the only sign of lost broadcasts, so even a package without IPv6 leaves the interface.',
+    boundMs: ONLY_DISRUPTION,
+    find: (comparison) => movesAfter(comparison, /^drop-multicast/),
+  },
+  'shared-switch-flaps': {
+    reason:
+      'Without a ping target or a gateway, a standby that keeps its carrier cannot know that it shares the outages.',
+    boundMs: ONLY_DISRUPTION,
+    find: movesOffSharedFlaps,
+  },
+  'move-gains-little': {
+    reason:
+      'A move off a node that has failed clients resets their connections, and nobody can foresee that the fault will soon end.',
+    boundMs: ONLY_DISRUPTION,
+    find: ({ candidate }) => firstVisits(candidate).filter((stay) => followsLoss(candidate, stay)),
+  },
   'move-undone': {
     reason: 'Only a move shows whether clients reach the package on a standby node. Each node is tried once.',
     boundMs: UNDONE_WITHIN_MS,
@@ -95,6 +165,11 @@ export const TRADE_OFFS = {
       'A link that has just flapped has not shown that it is better, and links that flap in turn must not be chased.',
     boundMs: FLAP_AVOIDED_MS,
     find: refusedReturns,
+  },
+  'blocked-on-two-nodes': {
+    reason: 'A package whose move has not helped stays, because nothing shows which other node has been repaired.',
+    boundMs: Infinity,
+    find: staysOnSecondBlockedNode,
   },
 } satisfies Record<string, TradeOff>;
 
