@@ -2,7 +2,14 @@
 import { catalogEntry } from '../alarm/catalog.js';
 import { describeProbableCutOff } from '../alarm/cut-off.js';
 import { describeAlarm } from '../alarm/describe.js';
-import { fixByRequests, hasFailingPrograms, placementFix, poweredOffCondition, startDaemonFix } from '../alarm/fix.js';
+import {
+  fixByRequests,
+  hasFailingPrograms,
+  placementFix,
+  poweredOffCondition,
+  startDaemonFix,
+  type Fix,
+} from '../alarm/fix.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import type { PackageNotUpReason } from '../../core/reporting/availability.js';
 import { lostQuorumPhrase, type ServiceState } from '../alarm/service-state.js';
@@ -54,9 +61,17 @@ export function findPackageCause(context: PackageContext): PackageCause {
   if (status.membership?.quorum === false && pkg.state !== 'running' && service.cause !== 'address')
     return explainLostQuorum(context);
   const found = explainByAlarm(context, service.cause) ?? explainUncleanStop(context);
+  const move = moveToNodeWithAddress(context);
+  if (move !== undefined) return { ...(found ?? explainPlacement(context)), fix: move };
   if (found !== undefined) return found;
   if (service.cause === 'unreachable') return explainUnreachable(context);
   return explainPlacement(context);
+}
+
+/** baton does not restart a package's programs for a refused address, so the operator has to decide on that move. */
+function moveToNodeWithAddress({ status, pkg }: PackageContext): Fix | undefined {
+  if (pkg.addressesRefused === undefined || pkg.ready?.ok !== true) return undefined;
+  return fixByRequests(status, [{ ask: 'package-move', package: pkg.name }], 'If another node can add the address');
 }
 
 function effectsOfCutOff({ peers }: NodeStatus): Topic[] {
@@ -158,7 +173,7 @@ function explainUnreachable({ status, pkg, service }: PackageContext): PackageCa
         [{ ask: 'package-reset-failed', package: name }],
         'If another node can serve the clients',
       ),
-      action,
+      action: `${action} To choose the node yourself, run \`baton package move ${name} --to NODE\`.`,
     };
   const fix = service.severity === 'critical' && pkg.obstacle?.requests ? placementFix(status, pkg) : undefined;
   return { why: [service.reason], facts, fix, action };
