@@ -77,6 +77,10 @@ export async function injectReachabilityFault(
       return () => runIpBatch(namespace, [`neighbour delete ${entry}`]);
     }
     case 'unbind-service':
+    case 'unbind-port':
+    case 'mute-port':
+    case 'forward-port':
+    case 'use-port':
     case 'deny-health-url':
     case 'syn-flood':
     case 'stale-route':

@@ -40,14 +40,30 @@ const command = requiredArg('command', oneOf('start', 'halt', 'monitor'));
 /** A client, or `router` for the topology's router. */
 const outsideHost = requiredArg('host', anyStringParser('the client or router'));
 
+const servicePort = requiredArg('port', positiveIntegerParser('the port'));
+
 /** The faults that cut off clients or probes, while every link, daemon and local health check still works. */
 const REACHABILITY_FAULTS = {
   /** Makes the node's firewall drop the requests of all other hosts to the packages' addresses. */
   'block-service': [node],
   /** Makes the node's firewall drop the requests of other hosts to the port, on one address or on all. Pings pass. */
-  'block-port': [node, requiredArg('port', positiveIntegerParser('the port')), optionalArg('address', address.read)],
+  'block-port': [node, servicePort, optionalArg('address', address.read)],
   /** Makes the node's services stop listening on the packages' addresses. It works only in the simulator. */
   'unbind-service': [node],
+  /** Does the same to one port. */
+  'unbind-port': [node, servicePort],
+  /** Makes the node's service accept the datagrams for the UDP port without replying. It works only in the simulator. */
+  'mute-port': [node, servicePort],
+  /** Works like `mute-port`, but DNAT delivers the datagrams, so that nothing on the node listens. */
+  'forward-port': [node, servicePort],
+  /** Makes the client also send requests to a port that the configuration need not name. It works only in the simulator. */
+  'use-port': [
+    client,
+    address,
+    requiredArg('protocol', oneOf('tcp', 'udp')),
+    servicePort,
+    requiredArg('everyMs', parseDurationArg),
+  ],
   /** Makes the node's firewall drop the replies to the pings that it sends from virtual IPs. */
   'block-pings': [node],
   /** Makes the node's services refuse their health URLs to other hosts. It works only in the simulator. */

@@ -4,7 +4,7 @@ import type { Ms } from '../../../src/core/input.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
-import { clientPortsOf, packagesByAddress, serviceOnPort } from './service-ports.js';
+import { clientPortsOf, packagesByAddress, serviceOnPort, type ClientPort } from './service-ports.js';
 import type { Packet, ServiceAnswer } from '../wire.js';
 import { PORT_ATTEMPT_EVERY_MS, type PortAttemptReport } from '../../lab.js';
 
@@ -68,10 +68,19 @@ export class PortClient {
     });
   }
 
-  #forEachPort(address: string, visit: (pkg: Package, source: string, port: ServicePort) => void): void {
+  /** Sends one request to any port. Its result is no part of the package's downtime. */
+  requestOnce(target: ServicePort): void {
+    this.#forEachPort(target.address, (pkg, source, port) => this.#exchange(pkg, source, port, () => {}), [target]);
+  }
+
+  #forEachPort(
+    address: string,
+    visit: (pkg: Package, source: string, port: ServicePort) => void,
+    ports?: readonly ClientPort[],
+  ): void {
     const pkg = packagesByAddress(this.#packages()).get(address);
     if (pkg === undefined) return;
-    for (const port of clientPortsOf(pkg))
+    for (const port of ports ?? clientPortsOf(pkg))
       for (const { addresses } of this.#host.nics.values())
         for (const { family, local } of addresses)
           if (family === ipFamily(address) && !isLinkLocal(local)) visit(pkg, local, { ...port, address });
@@ -91,13 +100,19 @@ export class PortClient {
     const begunAt = this.#host.sim.clock.now;
     tried.isFailing = true;
     tried.failedAt.push(begunAt);
-    const request = this.#request(pkg, source, port, (answer) => {
-      if (answer === 'refused') return;
+    this.#exchange(pkg, source, port, () => {
       Object.assign(tried, { wasAnswered: true, isFailing: false });
       if (tried.failedAt.at(-1) === begunAt) {
         tried.failedAt.pop();
         tried.lastAnsweredAt = begunAt;
       }
+    });
+  }
+
+  #exchange(pkg: Package, source: string, port: ServicePort, onServed: () => void): void {
+    const request = this.#request(pkg, source, port, (answer) => {
+      if (answer === 'refused') return;
+      onServed();
       if (port.protocol === 'tcp') this.#host.send({ ...request, segment: { ...request.segment!, flag: 'data' } });
     });
     this.#host.send(request);

@@ -114,7 +114,7 @@ export function runOutsideCheck(
     if (isDone) return;
     clock.after(retransmitMs, () => connect(2 * retransmitMs));
     if (host.owns(address)) {
-      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.answer(pkg.name, nth));
+      if (host.gate.acceptsNewTraffic(address)) onAnswer(host.services.answer(pkg.name, nth, port));
       return;
     }
     const route = host.routes.lookup(address);

@@ -22,6 +22,21 @@ export function injectReachabilityFault(network: Network, fault: ReachabilityFau
   };
 }
 
+function addPort(ports: Set<number>, port: number): HealFault {
+  ports.add(port);
+  return () => ports.delete(port);
+}
+
+function repeat({ sim }: Network, everyMs: number, act: () => void): HealFault {
+  let timer: Timer;
+  const next = (): void => {
+    act();
+    timer = sim.clock.after(everyMs, next);
+  };
+  next();
+  return () => (timer.cancelled = true);
+}
+
 function inject(network: Network, fault: ReachabilityFault): HealFault {
   switch (fault.fault) {
     case 'block-service': {
@@ -42,6 +57,17 @@ function inject(network: Network, fault: ReachabilityFault): HealFault {
       services.isUnbound = true;
       return () => (services.isUnbound = false);
     }
+    case 'unbind-port':
+      return addPort(hostNamed(network, fault.node).services.unboundPorts, fault.port);
+    case 'mute-port':
+      return addPort(hostNamed(network, fault.node).services.mutePorts, fault.port);
+    case 'forward-port':
+      return addPort(hostNamed(network, fault.node).services.forwardedPorts, fault.port);
+    case 'use-port': {
+      const { ports } = clientNamed(network, fault.client);
+      const { address, protocol, port, everyMs } = fault;
+      return repeat(network, Math.max(1, everyMs), () => ports.requestOnce({ address, protocol, port }));
+    }
     case 'block-pings': {
       const addresses = packageAddressesOn(network, fault.node);
       return addFilter(
@@ -60,13 +86,7 @@ function inject(network: Network, fault: ReachabilityFault): HealFault {
     }
     case 'syn-flood': {
       const { ports } = clientNamed(network, fault.client);
-      let timer: Timer;
-      const flood = (): void => {
-        ports.openHalfway(fault.address);
-        timer = network.sim.clock.after(FLOOD_EVERY_MS, flood);
-      };
-      flood();
-      return () => (timer.cancelled = true);
+      return repeat(network, FLOOD_EVERY_MS, () => ports.openHalfway(fault.address));
     }
     case 'block-checks':
       return addFilter(

@@ -460,7 +460,9 @@ export class Host {
   ): void {
     if (isFromServer) return check.onAnswer(check.answer!);
     if (flag !== 'syn') return;
-    const answer = this.services.answer(check.package, check.nth);
+    const answer = this.services.answer(check.package, check.nth, check.port);
+    // The client of a one-way service is served when its datagram arrives.
+    if (check.protocol === 'udp' && this.services.isOneWay(check.port)) return check.onAnswer(answer);
     // A node's check of its own provider address comes back to it through the router.
     if (this.owns(packet.source)) return check.onAnswer(answer);
     const segment: Segment = { connection, flag: answer === 'refused' ? 'rst' : 'syn', isFromServer: true };

@@ -38,6 +38,10 @@ export class SimulatedCheckedServices {
   hangs = false;
   /** If set, the services pass their health checks, but do not listen on the virtual IPs. */
   isUnbound = false;
+  /** The ports on which nothing listens, those whose service never replies, and those that DNAT leads to such a service. */
+  readonly unboundPorts = new Set<number>();
+  readonly mutePorts = new Set<number>();
+  readonly forwardedPorts = new Set<number>();
   /** If set, the services give their health URLs only to the loopback interface. */
   deniesHealthUrl = false;
   readonly #now: () => Ms;
@@ -61,13 +65,17 @@ export class SimulatedCheckedServices {
     this.#watches.set(name, (this.#watches.get(name) ?? new Map<number, () => void>()).set(nth, onStop));
   }
 
-  listensForClients(name: string, nth: number): boolean {
-    return !this.isUnbound && this.stateForCheck(name, nth).isOn;
+  listensForClients(name: string, nth: number, port: number): boolean {
+    return this.answer(name, nth, port) !== 'refused' && !this.forwardedPorts.has(port);
+  }
+
+  isOneWay(port: number): boolean {
+    return this.mutePorts.has(port) || this.forwardedPorts.has(port);
   }
 
   /** Returns how the service answers a request to one of the package's addresses. */
-  answer(name: string, nth: number): ServiceAnswer {
-    if (!this.listensForClients(name, nth)) return 'refused';
+  answer(name: string, nth: number, port: number): ServiceAnswer {
+    if (this.isUnbound || this.unboundPorts.has(port) || !this.stateForCheck(name, nth).isOn) return 'refused';
     return this.deniesHealthUrl ? 'denied' : 'accepted';
   }
 

@@ -45,13 +45,12 @@ export class SimulatedClientCounter {
     const before = this.#ports;
     this.#ports = new Map();
     for (const port of ports) {
-      const fresh = { port, attempts: 0, replies: 0, answered: 0, answeredAt: -Infinity };
-      const counted: CountedPort = before.get(keyOf(port)) ?? fresh;
+      const counted = before.get(keyOf(port)) ?? newCountedPort(port);
       delete counted.wasListening;
       this.#ports.set(keyOf(port), counted);
     }
     const { taps } = this.#host;
-    if (addresses.length > 0 && ports.length > 0) taps.add(this.#count);
+    if (addresses.length > 0) taps.add(this.#count);
     else taps.delete(this.#count);
     if (!this.#isReading) this.#scheduleReading();
   }
@@ -69,6 +68,8 @@ export class SimulatedClientCounter {
     if (!gate.isInstalled || gate.relays.some((it) => it.step === 'forwarding' && it.addresses.includes(address)))
       return;
     const counted = this.#ports.get(keyOf({ ...check, address }));
+    if (counted === undefined && !this.#ignored.has(client))
+      this.#discover({ address, protocol: check.protocol, port: check.port });
     if (counted === undefined || segment.flag === 'rst') return;
     if (this.#ignored.has(client)) {
       if (segment.flag === 'syn' && !segment.isFromServer && !this.#addresses.has(client))
@@ -83,6 +84,13 @@ export class SimulatedClientCounter {
       counted.answeredAt = now;
     }
   };
+
+  /** A port that clients try is counted until the next action, if something listens on it. */
+  #discover(port: ServicePort): void {
+    if (this.#isListening(port) !== true) return;
+    this.#ports.set(keyOf(port), newCountedPort(port));
+    if (!this.#isReading) this.#scheduleReading();
+  }
 
   #scheduleReading(): void {
     this.#isReading = this.#ports.size > 0;
@@ -114,8 +122,12 @@ export class SimulatedClientCounter {
 
   #isListening({ address, port }: ServicePort): boolean | null {
     const pkg = packagesByAddress(this.#packages()).get(address);
-    return pkg === undefined ? null : this.#host.services.listensForClients(pkg.name, serviceOnPort(pkg, port));
+    return pkg === undefined ? null : this.#host.services.listensForClients(pkg.name, serviceOnPort(pkg, port), port);
   }
+}
+
+function newCountedPort(port: ServicePort): CountedPort {
+  return { port, attempts: 0, replies: 0, answered: 0, answeredAt: -Infinity };
 }
 
 function keyOf({ address, protocol, port }: ServicePort): string {

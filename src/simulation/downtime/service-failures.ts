@@ -52,6 +52,7 @@ export function blockedPeriods(
 function blocksClients(fault: Fault, pkg: Package, address: string): boolean {
   const ports = clientPortsOf(pkg).map(({ port }) => port);
   if (fault.fault === 'block-port') return ports.includes(fault.port) && (fault.address ?? address) === address;
+  if (fault.fault === 'unbind-port') return ports.includes(fault.port);
   if (fault.fault !== 'unbind-service') return fault.fault === 'block-service';
   return ports.length > 0 || pkg.checks !== undefined || programsInStartOrder(pkg).length > 0;
 }

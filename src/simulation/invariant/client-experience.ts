@@ -115,7 +115,7 @@ export class ClientExperience {
   /** One banned address is no outage. Neither are blocked pings, unless the package has no port to judge it by. */
   #arePortsOpen({ name, services }: Host, pkg: Package): boolean {
     const ports = clientPortsOf(pkg);
-    if (!ports.every(({ port }) => services.listensForClients(pkg.name, serviceOnPort(pkg, port)))) return false;
+    if (!ports.every(({ port }) => services.listensForClients(pkg.name, serviceOnPort(pkg, port), port))) return false;
     let banned = 0;
     for (const fault of this.#faults) {
       if (fault.fault === 'block-pings' && fault.node === name && ports.length === 0) return false;
@@ -153,8 +153,8 @@ export class ClientExperience {
 /** Returns whether the fault lies on the path of some client to these NICs. Clients may be on any switch. */
 function mayAffectClients(fault: Fault, node: string, nics: readonly (string | undefined)[]): boolean {
   if ('at' in fault && fault.at !== undefined) return fault.at.node === node && nics.includes(fault.at.nic);
-  if (fault.fault === 'ban-client' || fault.fault === 'syn-flood') return false;
-  if (['block-service', 'block-port', 'unbind-service', 'remove-route'].includes(fault.fault))
+  if (['ban-client', 'syn-flood', 'use-port'].includes(fault.fault)) return false;
+  if (['block-service', 'block-port', 'unbind-service', 'unbind-port', 'remove-route'].includes(fault.fault))
     return 'node' in fault && fault.node === node;
   const isEverywhere = ['loss', 'corrupt', 'delay', 'router-off'].includes(fault.fault);
   return isEverywhere || 'switch' in fault || 'trunk' in fault || 'client' in fault || 'host' in fault;

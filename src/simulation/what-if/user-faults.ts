@@ -94,7 +94,7 @@ const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
   ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'draft-file', 'copy-key', 'provider-late'] as const),
   ...(['replay', 'claim', 'claim-silently', 'arbiter-backup', 'arbiter-restore', 'certificate-over'] as const),
   ...(['ignore-announcements', 'static-neighbor', 'stale-route', 'swap-provider-ids'] as const),
-  ...(['ban-client', 'syn-flood', 'limit-pings'] as const),
+  ...(['ban-client', 'syn-flood', 'limit-pings', 'use-port', 'mute-port', 'forward-port'] as const),
 ];
 
 function findFaultProblem(situation: WhatIfClusterInput, fault: Fault, text: string): string | null {
