@@ -45,6 +45,7 @@ export function computeConfigChange(before: Cluster, after: Cluster): ConfigChan
         quorum: before.quorum === 'none' ? 'begins' : 'ends',
       }),
     ...([...floatingAddressMap(after).keys()].some(isLinkLocal) && { hasLinkLocal: true }),
+    ...(after.packages.some(({ ports }) => ports?.some((it) => it.needsNoReply)) && { hasNoReplyPort: true }),
     hasOtherArbiter: !isJsonEqual(configuredArbiter(before), configuredArbiter(after)),
     hasOtherAgents: !isJsonEqual(before.fenceAgents, after.fenceAgents),
   };

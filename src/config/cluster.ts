@@ -285,7 +285,7 @@ export interface Package {
   /** If false, the package's TCP connections are not reset after it has moved. If absent, they are. */
   resetConnections?: false;
   /** The ports that clients use on the virtual IPs. It is absent if the package names none. */
-  ports?: { protocol: 'tcp' | 'udp'; port: number }[];
+  ports?: ListedPort[];
   /** The settings of the reachability probes. It is absent if all have their defaults. */
   reachability?: Reachability;
   /** The TCP port that answers a load balancer's health probes on the active node. */
@@ -381,3 +381,11 @@ export interface Cluster {
 }
 
 export type BondPortsMode = 'watch' | 'steer' | 'ignore';
+
+/** An entry of a package's `ports`. */
+export interface ListedPort {
+  protocol: 'tcp' | 'udp';
+  port: number;
+  /** Set for a UDP port of which only the listener counts. */
+  needsNoReply?: true;
+}

@@ -283,35 +283,42 @@ test.skipIf(whyReleasesUnavailable())(
   },
 );
 
-test.skipIf(reason)(
-  'a link-local virtual IP is refused until the last 0.5.0 node is upgraded',
+test.skipIf(reason).for([
+  { what: 'a link-local virtual IP', release: '0.5.0', from: ADDRESS, to: 'fe80::1', address: 'fe80::1/64' },
+  { what: 'a port that need not reply', release: '0.9.0', from: '514/udp', to: '514/udp/no-reply', address: ADDRESS },
+] as const)(
+  '$what is refused until the last $release node is upgraded',
   { tags: 'release' },
-  async ({ onTestFinished }) => {
+  async ({ release, from, to, address }, { onTestFinished }) => {
     const lab = new NamespacesLab();
     onTestFinished(() => lab.destroy());
     const { holds, waitForQuorum } = controlsOf(lab);
-    const packages = { web: { nodes: NODES, resources: [{ address: ADDRESS, net: 'public' }] } };
+    const packages = {
+      web: {
+        nodes: NODES,
+        resources: [{ address: ADDRESS, net: 'public' }],
+        ...(from !== ADDRESS && { ports: [from] }),
+      },
+    };
     await lab.build(plainNetwork(NODES, [ADDRESS], { packages }));
-    lab.install('gamma', buildRelease('0.5.0'));
+    lab.install('gamma', buildRelease(release));
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     lab.begin();
     await holds('alpha');
     await waitForQuorum();
     const file = lab.pathOf('alpha', 'cluster.yaml');
     const apply = () => lab.runCommand('alpha', ['apply', `${file}.new`]);
-    writeFileSync(`${file}.new`, readFileSync(file, 'utf8').replace(ADDRESS, 'fe80::1'));
+    writeFileSync(`${file}.new`, readFileSync(file, 'utf8').replace(from, to));
     const online = await apply();
     await lab.injectFault({ fault: 'stop', node: 'gamma' });
     for (const { code, stdout, stderr } of [online, await apply()]) {
-      expect((stdout + stderr).replace(/[\s›]+/g, ' ')).toContain('but gamma has 0.5.0');
+      expect((stdout + stderr).replace(/[\s›]+/g, ' ')).toContain(`but gamma has ${release}`);
       expect(code).not.toBe(0);
     }
     lab.install('gamma');
     await lab.clearFault({ fault: 'stop', node: 'gamma' });
     await waitForQuorum();
     expect(await apply()).toMatchObject({ code: 0 });
-    await expect
-      .poll(() => String(execFileSync('ip', ['-n', lab.namespaceOf('alpha'), 'address'])))
-      .toContain('fe80::1/64');
+    await expect.poll(() => String(execFileSync('ip', ['-n', lab.namespaceOf('alpha'), 'address']))).toContain(address);
   },
 );

@@ -1,6 +1,6 @@
 /** Defines the schema of a package's `ports` and `reachability`. */
 import { z } from 'zod';
-import type { OutsideCheck, Reachability } from '../cluster.js';
+import type { ListedPort, OutsideCheck, Reachability } from '../cluster.js';
 import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check } from './check-schema.js';
 import {
@@ -48,11 +48,16 @@ function buildOutsideCheck(written: z.output<typeof outsideCheck>): OutsideCheck
   return { target, everyMs, timeoutMs, fall };
 }
 
-const servicePort = parsedString('a port from 1 to 65535, such as 443 or 53/udp', (text) => {
-  const [, digits, protocol] = /^(\d{1,5})(?:\/(tcp|udp))?$/.exec(text.trim()) ?? [];
-  const port = Number(digits);
-  return port >= 1 && port <= 65_535 ? ({ protocol: protocol === 'udp' ? 'udp' : 'tcp', port } as const) : null;
-});
+const servicePort = parsedString(
+  'a port from 1 to 65535, such as 443, 53/udp or 514/udp/no-reply',
+  (text): ListedPort | null => {
+    const [, digits, suffix = 'tcp'] = /^(\d{1,5})(?:\/(tcp|udp|udp\/no-reply))?$/.exec(text.trim()) ?? [];
+    const port = Number(digits);
+    if (!(port >= 1 && port <= 65_535)) return null;
+    if (suffix === 'udp/no-reply') return { protocol: 'udp', port, needsNoReply: true };
+    return { protocol: suffix === 'udp' ? 'udp' : 'tcp', port };
+  },
+);
 
 export const portsSchema = z
   .array(servicePort, 'a list of ports such as [80, 443, 53/udp]')

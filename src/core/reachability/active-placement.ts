@@ -58,7 +58,7 @@ export function trackActivePlacement(context: ReachabilityContext, probed: Probe
   known.clients.dueAt = now;
   known.clients.control = null;
   for (const port of Object.values(known.clients.ports)) {
-    port.counts = freshCounts();
+    port.counts = { ...freshCounts(), wasBusy: port.expected?.isBusy ?? false };
     port.connections = freshConnections(now);
   }
   known.active = active;

@@ -1,12 +1,13 @@
 /** Tells the driver which ports to count, and records its readings. */
 import { isDeepEqual } from '../base/equality.js';
+import { findPackage } from '../base/lookup.js';
 import { renamedNics } from '../health/interfaces/renamed-nics.js';
 import type { Ms } from '../input.js';
 import type { PortReading, ProbeInput, ServicePort } from '../io/probe-io.js';
 import { requestRound } from './attempts.js';
 import { clusterAddresses } from './cluster-addresses.js';
 import { probedPackages, virtualIps } from './plan.js';
-import { freshCounts, isDecisive, notePort, portKey, servicePortOf } from './port-state.js';
+import { freshCounts, isDecisive, needsNoReply, notePort, portKey, servicePortOf } from './port-state.js';
 import type { ClientCounts, PortState, Unanswered } from './port-state.js';
 import type { ReachabilityContext } from './state.js';
 
@@ -24,6 +25,11 @@ export const RELAY_ECHO_MS = { counts: 1100, progress: 3100 } as const satisfies
 
 export function isBusy({ window }: ClientCounts): boolean {
   return window.filter(({ isServed }) => isServed).length >= BUSY_READINGS;
+}
+
+/** Returns whether clients have tried the port in most of the last ten readings. */
+export function isTriedSteadily({ window }: ClientCounts): boolean {
+  return window.filter(({ attempts }) => attempts > 0).length > BUSY_READINGS;
 }
 
 /** Returns whether the port has answered so recently that its silence may be a pause between two clients. */
@@ -77,7 +83,8 @@ export function recordReadings(
     }
   state.isCounting = isCounting;
   for (const reading of ports) {
-    const known = state.packages[virtualIps(env.cluster).byAddress.get(reading.address)?.name ?? ''];
+    const name = virtualIps(env.cluster).byAddress.get(reading.address)?.name ?? '';
+    const known = state.packages[name];
     if (known === undefined) continue;
     const { active, clients, forwardedUntil } = known;
     const isCounted = isCounting && active?.node === env.self.name;
@@ -97,6 +104,7 @@ export function recordReadings(
     const hasProgress = reading.hasProgress && sinceRelayMs >= RELAY_ECHO_MS.progress;
     if (isCounted && !isRelayed) count(port, { ...reading, hasProgress }, now);
     else if (isCounted && (reading.answered > 0 || reading.hasProgress)) port.answeredInRelayAt = now;
+    if (needsNoReply(findPackage(env.cluster, name)!, port)) excuseSilence(port);
     clients.dueAt = now;
     if (port.counts.starved !== null || port.failure !== null || known.facts.isVerifying) requestRound(context);
   }
@@ -121,6 +129,11 @@ function count(port: PortState, reading: PortReading, now: Ms): void {
   // Established connections outlive their listener, so only a new one shows that the port needs none.
   if (isServed && isListening === true) port.hadListener = true;
   else if (answered > 0 && isListening === false && now - port.listenerChangedAt > 2000) port.hadListener = false;
+}
+
+/** The datagrams for a port that need not reply count against it only while its listener is missing. */
+function excuseSilence({ counts, isListening, wasBound }: PortState): void {
+  if (isListening !== false || !wasBound) Object.assign(counts, { starved: null, unreplied: null });
 }
 
 function extend(series: Unanswered | null, attempts: number, now: Ms): Unanswered | null {

@@ -51,12 +51,15 @@ export function nextFacts(
 ): ReachabilityFacts {
   const known = state.packages[pkg.name]!;
   const { active, clients } = known;
-  const { failing, answering, lost, missingListeners } = clients.summary;
+  const { failing, answering, lost, suggestedPorts, missingListeners } = clients.summary;
   let { servedOn, failedOn } = known.facts;
   const resets = clusterState(membership)?.orders.packages[pkg.name]?.resets ?? 0;
   if (resets !== known.resets) {
     Object.assign(known, { resets, holds: {} });
-    for (const port of Object.values(clients.ports)) port.recursUntil = NEVER;
+    for (const port of Object.values(clients.ports)) {
+      port.recursUntil = NEVER;
+      delete port.wasBound;
+    }
     failedOn = [];
   }
   // No node can take over without heartbeats, and their return is the sign that the fault has ended.
@@ -118,6 +121,7 @@ export function nextFacts(
   return {
     failingOn,
     lostPorts: lost,
+    ...(suggestedPorts && { suggestedPorts }),
     missingListeners,
     servedOn,
     trialFrom: known.trial.from,

@@ -10,7 +10,7 @@ import { PART_KIND } from '../wire/part.js';
 import { decodePortReport, encodePortReport, type PortReportEntry } from '../wire/port-report.js';
 import { requestRound } from './attempts.js';
 import { probedPackages, virtualIps, type ProbedPackage } from './plan.js';
-import { notePort, portKey, type PortState, type PortView } from './port-state.js';
+import { isListedUdp, notePort, portKey, type PortState, type PortView } from './port-state.js';
 import type { ReachabilityContext } from './state.js';
 
 /** A report of more ports than this has those with a fault first, and the others in rotation. */
@@ -31,7 +31,7 @@ export function reportEntries({ env, state }: ReachabilityContext, { pkg }: Prob
   const isWorthReporting = ({ isProven, hasBaseline, failure, connections }: PortState): boolean =>
     isActive || isProven || hasBaseline || failure !== null || connections.isAsked;
   return Object.values(clients.ports)
-    .filter(isWorthReporting)
+    .filter((port) => isWorthReporting(port) || isListedUdp(port))
     .map((port) => {
       const { isProven, hadListener, hasBaseline, excludesObservers, isRetired, failure } = port;
       const view = isActive ? port.view : null;

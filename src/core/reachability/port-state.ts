@@ -1,4 +1,5 @@
 /** Defines what a node knows about the ports of a package's virtual IPs, and keeps the list of those ports. */
+import type { ListedPort, Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { ServicePort } from '../io/probe-io.js';
 import type { PortEvidence, PortFault, PortStatus, PortTotals } from '../reporting/status-details.js';
@@ -10,6 +11,9 @@ import type { ProbedPackage } from './plan.js';
 const NOTED_MAX = 8;
 /** A noted port gives way to another only after this time without service. */
 const NOTED_KEPT_MS: Ms = 5000;
+
+/** Servers take the ports of single calls and transfers from above the well-known ports. */
+const WELL_KNOWN_PORT_MAX = 1023;
 
 /** The active node's judgment of one port under the current placement. */
 export interface PortView {
@@ -38,7 +42,7 @@ export interface ClientCounts {
   /** The readings of the last ten seconds. */
   window: { at: Ms; attempts: number; answered: number; isServed: boolean }[];
   servedAt: Ms;
-  /** Whether the port was busy at that time. */
+  /** Whether the port was busy at that time or, until it has answered here, on the node that served it last. */
   wasBusy: boolean;
   /** The attempts since a client was last answered or made progress. */
   starved: Unanswered | null;
@@ -52,6 +56,8 @@ export interface ClientCounts {
   hasObserverFailed: boolean;
   /** Set if only the failure of the heartbeats confirms that of the port, which then ends with it. */
   restsOnHeartbeats?: true;
+  /** Set once datagrams have arrived at a listed UDP port whose listener is missing, until a socket listens again. */
+  hasLostDatagrams?: true;
 }
 
 /** An observer's connections to one port. */
@@ -72,6 +78,8 @@ export interface PortState extends ServicePort {
   isProven: boolean;
   /** Whether a socket listened on the port when it last answered a client. */
   hadListener: boolean;
+  /** Set for a listed UDP port once this daemon has seen any node listen on it. `package reset-failed` clears it. */
+  wasBound?: true;
   /** Whether an observer has ever connected. Until then, an allow-list may explain its failure. */
   hasBaseline: boolean;
   /** Whether new clients have connected since the observers began to fail, and no observer has. */
@@ -118,6 +126,8 @@ export interface PortSummary {
   /** Whether a verdict on a port that served clients on another node is expected soon. */
   isAwaited: boolean;
   lost: PortEvidence[];
+  /** The package's lasting ports. It is set only if each port in `lost` may belong to one call or transfer. */
+  suggestedPorts?: ListedPort[];
   missingListeners: Record<string, ServicePort[]>;
 }
 
@@ -227,6 +237,18 @@ export function notePort({ ports }: PackageClients, port: ServicePort, now: Ms):
 
 export function isListenerMissing({ isListening, told }: PortState, node: string, self: string): boolean {
   return node === self ? isListening === false : told[node]?.isListenerKnown === true && !told[node].isListening;
+}
+
+export const isListedUdp = ({ origin, protocol }: PortState): boolean => origin === 'configured' && protocol === 'udp';
+
+/** Returns whether the configuration says that only the port's listener counts. */
+export function needsNoReply({ ports = [] }: Package, { protocol, port }: ServicePort): boolean {
+  return ports.some((it) => it.needsNoReply && it.protocol === protocol && it.port === port);
+}
+
+/** Returns whether the port may have been opened for one call or transfer, as SIP and FTP servers do. */
+export function mayBePerSession({ origin, port }: PortState): boolean {
+  return origin === 'observed' && port > WELL_KNOWN_PORT_MAX;
 }
 
 /** A UDP service may be one-way, and the port of a check may be a mere health port, until it has answered a client. */

@@ -1,10 +1,20 @@
 /** Condenses the verdicts on a package's ports for the finding and the facts, and lists them for the status. */
+import type { ListedPort } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
+import { isHostPort } from '../reporting/host-ports.js';
 import type { PortEvidence, PortStatus } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
 import { affectsPackage, answeringAddresses, trackRetirement } from './answering.js';
 import type { ProbedPackage } from './plan.js';
-import { emptySummary, isDecisive, isListenerMissing, servicePortOf } from './port-state.js';
+import {
+  emptySummary,
+  isDecisive,
+  isListenerMissing,
+  mayBePerSession,
+  needsNoReply,
+  portKey,
+  servicePortOf,
+} from './port-state.js';
 import type { PackageClients, PortState, PortSummary } from './port-state.js';
 import { COMPARISON_MS, type ReachabilityContext } from './state.js';
 
@@ -35,6 +45,7 @@ export function portStatuses(probed: ProbedPackage, { ports }: PackageClients): 
     origin: port.origin,
     ...stateOf(port),
     isDecisive: isDecisive(probed, port),
+    ...(needsNoReply(probed.pkg, port) && { needsNoReply: true as const }),
     attempts: port.view?.attempts ?? 0,
     answered: port.view?.answered ?? 0,
     totals: { ...port.totals },
@@ -64,7 +75,22 @@ export function summarize(context: ReachabilityContext, probed: ProbedPackage): 
       (decides ? summary.doubtful : summary.warnings).push(evidence);
     if (active !== null) compareWithLastNode(context, probed, port, summary);
   }
+  const lost = summary.lost.map((port) => clients.ports[portKey(port)]!);
+  if (lost.length > 0 && lost.every((port) => mayBePerSession(port) && port.view?.isListening === false))
+    summary.suggestedPorts = lastingPorts(ports, lost);
   return summary;
+}
+
+/** Returns the ports of the checks, and those that have answered clients both before and after the move. */
+function lastingPorts(ports: readonly PortState[], lost: readonly PortState[]): ListedPort[] {
+  const nameOf = ({ port, protocol }: PortState): string => `${port}/${protocol}`;
+  const lasting = new Map<string, ListedPort>();
+  for (const it of ports) {
+    const hasAnsweredOnBoth = it.expected !== null && it.view?.isServed === true && !isHostPort(it);
+    if (it.origin === 'check' || hasAnsweredOnBoth) lasting.set(nameOf(it), { protocol: it.protocol, port: it.port });
+  }
+  for (const it of lost) lasting.delete(nameOf(it));
+  return [...lasting.values()].sort((a, b) => a.port - b.port);
 }
 
 /** Holds the active node, and the standby nodes' listeners, against the way in which the port last worked. */
@@ -78,7 +104,10 @@ function compareWithLastNode(
   const { active, changedAt } = state.packages[pkg.name]!;
   const { node } = active!;
   if (expected === null) return;
-  for (const other of expected.hasListener ? pkg.nodes : [])
+  // `ports` names the ports that every node must have. Any other may exist only for a call or a transfer on the last node.
+  const mayLackListener = pkg.ports !== undefined && mayBePerSession(port);
+  if (mayLackListener && isListenerMissing(port, node, env.self.name)) return;
+  for (const other of expected.hasListener && !mayLackListener ? pkg.nodes : [])
     if (other !== node && isListenerMissing(port, other, env.self.name))
       (summary.missingListeners[other] ??= []).push(servicePortOf(port));
   const elapsedMs = now - changedAt;

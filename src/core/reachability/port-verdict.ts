@@ -3,11 +3,11 @@ import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PortFault } from '../reporting/status-details.js';
 import type { PortVerdict } from '../wire/port-report.js';
-import { isBusy, isClientExpected, RELAY_ECHO_MS, WINDOW_MS } from './client-counts.js';
+import { isBusy, isClientExpected, isTriedSteadily, RELAY_ECHO_MS, WINDOW_MS } from './client-counts.js';
 import { failsWithHeartbeats } from './handshakes.js';
 import { checksOf, pingsOf, type ProbedPackage } from './plan.js';
 import { observersResult } from './port-observer.js';
-import { isDecisive, type PortState, type PortView, type Unanswered } from './port-state.js';
+import { isDecisive, isListedUdp, needsNoReply, type PortState, type PortView, type Unanswered } from './port-state.js';
 import type { ReachabilityContext } from './state.js';
 import { isExpectedInTrial } from './trial.js';
 
@@ -34,6 +34,22 @@ const OPEN: Judgment = { ...FINE, isOpen: true };
 
 function isLasting(series: Unanswered | null): boolean {
   return series !== null && series.readings >= LASTING.readings && series.lastAt - series.since >= LASTING.ms;
+}
+
+/** Returns the time since which the port's listener has been as it is now, under the current placement. */
+function listenerSince({ state }: ReachabilityContext, { pkg }: ProbedPackage, port: PortState): Ms {
+  return Math.max(port.listenerChangedAt, state.packages[pkg.name]!.changedAt);
+}
+
+/**
+ * Notes datagrams that find no listener on a listed UDP port, apart from those during a short restart. DNAT, IPVS and
+ * packet sockets need no listener, so some node must have had one. A pause between datagrams does not end the fault.
+ */
+export function trackLostDatagrams(context: ReachabilityContext, probed: ProbedPackage, port: PortState): void {
+  const { counts } = port;
+  const lastAt = counts.starved?.lastAt ?? NEVER;
+  if (!isListedUdp(port) || !port.wasBound || port.isListening !== false) delete counts.hasLostDatagrams;
+  else if (lastAt - listenerSince(context, probed, port) >= LASTING.ms) counts.hasLostDatagrams = true;
 }
 
 /** Returns the view that the counts support. A verdict against the port still needs the control of the local check. */
@@ -99,7 +115,7 @@ function judge(context: ReachabilityContext, probed: ProbedPackage, port: PortSt
       ? FINE
       : { verdict: 'doubtful', fault: lacksListener(port) ? 'no-listener' : 'no-reply' };
   }
-  const missingMs = now - Math.max(port.listenerChangedAt, state.packages[probed.pkg.name]!.changedAt);
+  const missingMs = now - listenerSince(context, probed, port);
   if (isDecisive(probed, port) && port.hadListener && port.isListening === false && missingMs >= LISTENER_WAIT_MS)
     return { verdict: 'doubtful', fault: 'no-listener' };
   return counts.starved === null ? FINE : OPEN;
@@ -122,6 +138,7 @@ function persistingFailure(
     (counts.restsOnHeartbeats && !failsWithHeartbeats(context, probed)) ||
     (counts.hasObserverFailed && observed === 'passes') ||
     (failure.fault === 'no-listener' && port.isListening === true) ||
+    (failure.fault === 'no-reply' && needsNoReply(probed.pkg, port)) ||
     (failure.fault === 'no-attempts' && !isPingFailing && pings.includes('passes'));
   if (!hasEnded) return { verdict: 'failing', fault: failure.fault };
   // The attempts that went unanswered during the failure must not prove another one.
@@ -133,6 +150,7 @@ function persistingFailure(
 /** A port that has never answered may be a one-way service. That of a check is not, because the check gets answers. */
 function judgeUnproven({ checkedPorts }: ProbedPackage, port: PortState): Judgment {
   const { counts } = port;
+  if (counts.hasLostDatagrams) return { verdict: 'never-answered', fault: 'no-listener' };
   if (!isLasting(counts.starved) || !isLasting(counts.unreplied) || counts.servedAt !== NEVER) return FINE;
   const isChecked = checkedPorts.has(`${port.port}/${port.protocol}`);
   const fault = port.isListening === false ? 'no-listener' : 'no-reply';
@@ -149,6 +167,12 @@ function failsTrial({ state, now }: ReachabilityContext, probed: ProbedPackage, 
   const mustAnswer = port.protocol === 'tcp' || checksOf(probed, port).length > 0;
   const isOverdue = now - port.counts.starved!.since >= LASTING.ms + TRIAL_OBSERVER_WAIT_MS;
   return mustAnswer && isOverdue && isExpectedInTrial(state.packages[probed.pkg.name]!, port);
+}
+
+/** A VPN server does not answer keepalives. Silence on an unnamed UDP port is a fault only if steady requests have lost their answers. */
+function mayBeSilent({ protocol, origin, isListening, counts }: PortState): boolean {
+  if (protocol !== 'udp' || origin !== 'observed' || isListening !== true) return false;
+  return !counts.wasBusy || !isTriedSteadily(counts);
 }
 
 function judgeStarved(
@@ -177,5 +201,6 @@ function judgeStarved(
   // A UDP server may ignore the sessions of the previous node, as a VPN does, but an open TCP port answers every SYN.
   const isLostInMove = expected?.isBusy && expected.node !== context.env.self.name && counts.servedAt === NEVER;
   if (isLostInMove && port.protocol === 'tcp') return { verdict: 'failing', fault: 'no-reply' };
-  return context.now - counts.servedAt < WINDOW_MS ? OPEN : { verdict: 'doubtful', fault: 'no-reply' };
+  if (context.now - counts.servedAt < WINDOW_MS) return OPEN;
+  return mayBeSilent(port) ? FINE : { verdict: 'doubtful', fault: 'no-reply' };
 }

@@ -13,9 +13,9 @@ import { expireCounts } from './client-counts.js';
 import { localPortOf, pingsOf, type ProbedPackage } from './plan.js';
 import { connectIfDue, recordConnection, trackExclusion } from './port-observer.js';
 import { reportEntries, viewOfEntry } from './port-reports.js';
-import { portKey, type PortState, type PortView } from './port-state.js';
+import { isListedUdp, portKey, type PortState, type PortView } from './port-state.js';
 import { summarize } from './port-summary.js';
-import { judgePort, LISTENER_WAIT_MS } from './port-verdict.js';
+import { judgePort, LISTENER_WAIT_MS, trackLostDatagrams } from './port-verdict.js';
 import { COMPARISON_MS, FAILURE_KEPT_MS, type ReachabilityContext } from './state.js';
 import { traitsOfCheck } from '../configured/check-kinds.js';
 
@@ -35,9 +35,11 @@ export function judgePortsIfDue(context: ReachabilityContext, probed: ProbedPack
   const ports = Object.values(clients.ports);
   for (const port of ports) {
     expireCounts(port, now);
+    if (isListedUdp(port) && [port, ...Object.values(port.told)].some((it) => it.isListening)) port.wasBound = true;
     const told = active && port.told[active.node];
     if (active?.node === env.self.name) {
       trackExclusion(context, probed, port);
+      trackLostDatagrams(context, probed, port);
       port.view = judgePort(context, probed, port);
     } else port.view = told?.isActive && told.tag === active?.tag ? viewOfEntry(told) : null;
   }
@@ -79,11 +81,14 @@ function expectationOf(
   port: PortState,
   view: PortView,
 ): PortState['expected'] {
+  const { node } = state.packages[probed.pkg.name]!.active!;
+  // Of a one-way service, only the listener is known.
+  if (!port.isProven && isListedUdp(port) && view.isListening === true)
+    return { node, hasListener: true, isBusy: false, hadPings: false };
   const isUnbound = port.hadListener && view.isListening === false;
   // The kernel probably chose this number, as it does for the lock manager of NFS, and will choose another on the next node.
   const isEphemeral = port.origin === 'observed' && port.port >= EPHEMERAL_PORT_MIN;
   if (!port.isProven || port.isRetired || isUnbound || isEphemeral || view.fault !== null) return null;
-  const { node } = state.packages[probed.pkg.name]!.active!;
   const hadPings = pingsOf(probed, port.address).every(({ index }) => state.probes[index]!.failure === null);
   return { node, hasListener: port.hadListener, isBusy: view.isBusy, hadPings };
 }

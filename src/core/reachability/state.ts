@@ -9,7 +9,7 @@ import type { PortEvidence, ProbeEvidence } from '../reporting/status-details.js
 import type { Alarm, DecisionExplanation, ReachabilityStatus } from '../status.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
 import type { PortReportEntry } from '../wire/port-report.js';
-import type { PackageClients } from './port-state.js';
+import type { PackageClients, PortSummary } from './port-state.js';
 import type { NodeEnvironment } from '../environment.js';
 
 /** A failure stands for this long while the package runs nowhere, which covers the move that should end it. */
@@ -82,6 +82,7 @@ export interface ReachabilityFacts {
   failingOn: string | null;
   /** The ports that served clients on `servedOn`, and that fail or have no listener on the node that has taken over. */
   lostPorts: PortEvidence[];
+  suggestedPorts?: PortSummary['suggestedPorts'];
   /** For each standby node, the ports that serve clients through a listener which that node lacks. */
   missingListeners: Record<string, ServicePort[]>;
   /** The last node on which the probes completed without a failure, unless they have failed there since. */

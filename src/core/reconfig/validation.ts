@@ -81,6 +81,12 @@ export function advanceValidation(context: ReconfigContext, survey: ValidationRo
   return { verdicts, away };
 }
 
+/** The values of existing keys that older versions cannot load. */
+const NEWER_VALUES = [
+  { flag: 'hasLinkLocal', what: 'a link-local virtual IP', since: '0.6.0', older: /^0\.[1-5]\./ },
+  { flag: 'hasNoReplyPort', what: 'a port with /no-reply', since: '0.10.0', older: /^0\.[1-9]\./ },
+] as const;
+
 /**
  * Combines the driver's findings with the checks that only the state machine can make: whether a removed NIC currently
  * holds addresses, and whether a peer, even an offline one, is too old to load the file.
@@ -97,11 +103,13 @@ function localValidationResult(
       ({ net, active }) =>
         `${active} carries the addresses of network ${net}, but the new configuration removes that interface. First run: baton link switch --net ${net}`,
     );
-  const outdated = (change?.hasLinkLocal ? change.nodes : []).flatMap((node) => {
-    const peer = membership.peers[node];
-    if (!peer?.header || !/^0\.[1-5]\./.test(peer.abilities.version)) return [];
-    return `a link-local virtual IP needs baton 0.6.0 on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
-  });
+  const outdated = NEWER_VALUES.flatMap(({ flag, what, since, older }) =>
+    (change?.[flag] ? change.nodes : []).flatMap((node) => {
+      const peer = membership.peers[node];
+      if (!peer?.header || !older.test(peer.abilities.version)) return [];
+      return `${what} needs baton ${since} on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
+    }),
+  );
   // The warnings about a draft are the reasons why this node can only restart with it.
   if (forRestart) return { problems: restartProblems(reading), warnings: [...stranded, ...outdated] };
   return { problems: [...problems, ...stranded, ...outdated], warnings, ...(failedChecks && { failedChecks }) };

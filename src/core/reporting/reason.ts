@@ -39,7 +39,8 @@ export type Reason =
   | OnNode<'net-recently-lossy', { net: string }>
   | OnNode<'dependent-net-down', { packages: string[] }>
   | OnNode<'no-route', { family: number }>
-  | OnNode<'unreachable', { package: string; detail: string }>
+  // `suggestedPorts` is set if the failed ports may belong to single calls or transfers, and lists the package's other ports.
+  | OnNode<'unreachable', { package: string; detail: string; suggestedPorts?: readonly Omit<ServicePort, 'address'>[] }>
   | OnNode<'no-listener', { package: string; ports: readonly ServicePort[] }>
   | OnNode<'was-unreachable' | 'provider-waiting', { package: string }>
   // Health checks and programs. `check` names a check as the status does, such as `tcp 80`.

@@ -127,6 +127,8 @@ export interface PortStatus extends ServicePort {
   fault?: PortFault;
   /** Whether a failure of the port makes the package unreachable. That of another port is only a warning. */
   isDecisive: boolean;
+  /** Set if the package's `ports` say that the port need not reply. */
+  needsNoReply?: true;
   /** The connection attempts or datagrams of the last ten seconds, and how many of them were answered. */
   attempts: number;
   answered: number;

@@ -15,7 +15,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
  * - `unknown`: the sender is not the active node, or does not count clients.
  * - `fine`: nothing shows a fault.
  * - `one-way`: the port has never answered its clients, and need not.
- * - `never-answered`: the port of a check has never answered its clients.
+ * - `never-answered`: the port has never answered its clients, although a check uses it, or it has lost its listener.
  * - `local`: clients fail, and so does the package's local check, which decides by its own rules.
  * - `doubtful` and `failing`: as in `PortStatus`.
  */

@@ -20,9 +20,17 @@ export function portLabel({ address, port, protocol }: ServicePort): string {
   return `${address.includes(':') ? `[${address}]` : address}:${port}/${protocol}`;
 }
 
-function countsText({ state, attempts, answered }: PortStatus): string {
+/** Returns advice for a move that a port of a single call or transfer may have undone. */
+export function adviseListingPorts(lasting: readonly Omit<ServicePort, 'address'>[]): string {
+  const names = lasting.map(({ port, protocol }) => (protocol === 'udp' ? `${port}/udp` : port));
+  const example = names.length === 0 ? 'under "ports"' : `as in "ports: [${names.join(', ')}]"`;
+  return `Such a port may belong to one call or transfer. If so, list only the package's permanent ports, ${example}`;
+}
+
+function countsText({ state, attempts, answered, needsNoReply }: PortStatus): string {
   if (state === 'unknown') return 'not counted';
   if (attempts === 0) return state === 'serving' ? 'established connections only' : 'no attempts';
+  if (needsNoReply) return `${formatCount(attempts)} arrived`;
   // A handshake can complete in the window although it began before it.
   return `${formatCount(Math.min(answered, attempts))} of ${formatCount(attempts)} answered`;
 }

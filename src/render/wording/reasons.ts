@@ -1,6 +1,6 @@
 /** Words the reasons for placements, as clauses without a capital or a period. The tables group them by subject. */
 import { asSingleLine } from '../../core/reporting/journal.js';
-import { portLabel } from '../text/port-text.js';
+import { adviseListingPorts, portLabel } from '../text/port-text.js';
 import { abbreviateList } from '../text/words.js';
 import type { Reason } from '../../core/reporting/reason.js';
 import type { PeerStatus } from '../../core/status.js';
@@ -104,7 +104,8 @@ const STATEMENTS: Sentences = {
   'prerequisite-differs': ({ node, prerequisite, from }) =>
     `${prerequisite} on ${node} differs from the one on ${from}`,
   'no-route': ({ node, family }) => `${node} has no IPv${family} route to the clients`,
-  unreachable: ({ node, package: name, detail }) => `clients cannot reach ${name} on ${node}: ${detail}`,
+  unreachable: ({ node, package: name, detail, suggestedPorts }) =>
+    `clients cannot reach ${name} on ${node}: ${detail}${suggestedPorts ? `. ${adviseListingPorts(suggestedPorts)}` : ''}`,
   'no-listener': ({ node, package: name, ports }) =>
     `while ${node} is a standby node, nothing there listens on ${abbreviateList(ports.map(portLabel))}. A move of ${name} is undone unless the service binds when the address arrives. To bind earlier, listen on all addresses, set ip_nonlocal_bind, or use dnsmasq's bind-dynamic`,
   'was-unreachable': ({ node, package: name }) => `clients could not reach ${name} on ${node}`,

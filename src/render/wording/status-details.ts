@@ -126,7 +126,11 @@ export function describePorts(ports: readonly PortEvidence[]): string {
     const alike = ports.filter((it) => it.fault === fault);
     const names = alike.map(portLabel);
     const listed = names.length > 4 ? `${names.slice(0, 3).join(', ')} and other ports` : names.join(', ');
-    return PORT_FAULTS[fault ?? 'none'](listed, alike[0]!.node);
+    const silent = alike.find(
+      ({ protocol, state }) => fault === 'no-reply' && protocol === 'udp' && state === 'doubtful',
+    );
+    const advice = silent ? ` (if it need not reply, list it under "ports" as ${silent.port}/udp/no-reply)` : '';
+    return PORT_FAULTS[fault ?? 'none'](listed, alike[0]!.node) + advice;
   });
   return clauses.join(', and ');
 }

@@ -51,7 +51,8 @@ function lastingFailure(snapshot: ClusterSnapshot, pkg: Package, node: string): 
 /** Returns the ports that served clients before a move, once they have had their time to do so on the new node. */
 function lastingLossOfPorts(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
   const { name } = pkg;
-  const ports = snapshot.reachability?.[name]?.facts.lostPorts.filter((port) => port.node === node) ?? [];
+  const { lostPorts = [], suggestedPorts } = snapshot.reachability?.[name]?.facts ?? {};
+  const ports = lostPorts.filter((port) => port.node === node);
   // A program that is still starting may be the one that opens the port.
   if (ports.length === 0 || snapshot.nodes[node]?.jobs[name]?.isBusy) return null;
   const isFailing = ports.some(({ state }) => state === 'failing');
@@ -61,7 +62,7 @@ function lastingLossOfPorts(snapshot: ClusterSnapshot, pkg: Package, node: strin
       snapshot.lasts(`ports-failing ${name}@${node}`, firstFailureWaitMs(pkg, snapshot.isRouted?.(pkg) === true)));
   if (!isDue) return null;
   const detail = snapshot.wording.reachability({ state: 'unreachable', code: 'clients', probes: [], ports });
-  return { code: 'unreachable', node, package: name, detail };
+  return { code: 'unreachable', node, package: name, detail, ...(suggestedPorts && { suggestedPorts }) };
 }
 
 /** Returns the source node and the reason if a planned move of the package has cut its clients off. */
