@@ -1,6 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
+import { needsNoReply } from '../../core/reachability/port-state.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
@@ -155,6 +156,10 @@ export class OutageNoticedInvariant implements Invariant {
       for (const { protocol, port, wasAnswered } of tried) {
         const others = tried.filter((it) => it.protocol === protocol && it.port === port);
         if (!wasAnswered || !others.every(({ isFailing }) => isFailing)) continue;
+        // The configuration says that the silence of this port is no fault.
+        const isExcused =
+          causes.every(({ fault }) => fault === 'block-port') && needsNoReply(pkg, { address, protocol, port });
+        if (isExcused) continue;
         const hasObserver = protocol === 'tcp' && pkg.nodes.length > 1 && causes.length === faults.length;
         const withinMs = hasObserver ? WITHIN_MS : UNOBSERVED_WITHIN_MS;
         return { text: `port ${port}/${protocol} of ${address} answers nobody`, withinMs };
