@@ -495,7 +495,7 @@ packages:
     resetConnections: true
     # ports: The ports that clients use on the virtual IPs, such as `443` or `53/udp`. baton raises a critical alarm
     #   if one of them fails. Write `514/udp/no-reply` for a UDP port that need not reply, so that only its listener
-    #   counts. That form needs baton 0.10.0 on every node. Default: the ports of its checks, once they have answered a client.
+    #   counts. Default: the ports of its checks, once they have answered a client.
     ports: [80, 443]
     # reachability: The probes that test the package from the clients' side, or `false` to turn them off. See
     #   docs/configuring/reachability.md. Default: on.
