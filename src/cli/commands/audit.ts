@@ -18,7 +18,7 @@ export default class Audit extends FaultAnalysisCommand {
     '<%= config.bin %> <%= command.id %> --double',
     '<%= config.bin %> <%= command.id %> --html audit.html',
     '<%= config.bin %> <%= command.id %> --config ./cluster.yaml --json',
-    '<%= config.bin %> <%= command.id %> --config ./cluster.yaml --against ./old.yaml --max-downtime 5s --junit audit.xml',
+    '<%= config.bin %> <%= command.id %> --config ./cluster.yaml --against ./old.yaml --max-downtime 10s --junit audit.xml',
   ];
   static override enableJsonFlag = true;
   static override flags = {

@@ -65,16 +65,30 @@ export interface CompleteAudit {
 /** Simulates the cases, and returns their results in the same order. Throws a `SimulationError` if one could not be simulated. */
 export type CaseSimulator = (situation: WhatIfClusterInput, cases: readonly AuditCase[]) => Promise<AuditCaseResult[]>;
 
-/** Returns a simulator that counts the progress of all its calls together. */
+/** Identifies what a simulation reads. The comments and the layout of the file are no part of that. */
+function inputsOf(situation: WhatIfClusterInput): string {
+  return JSON.stringify({ ...situation, fileDigest: undefined, cluster: situation.cluster.digest });
+}
+
+const keyOf = ({ parts, faults, seed = 1 }: AuditCase): string =>
+  JSON.stringify([parts.map(({ kind, name }) => [kind, name]), faults, seed]);
+
+/** Returns a simulator that counts the progress of all its calls together, and repeats no simulation whose inputs are equal. */
 export function createCaseSimulator({ jobs, onTried, signal }: Omit<AuditOptions, 'double'>): CaseSimulator {
+  const results = new Map<string, Map<string, AuditCaseResult>>();
   let [done, all] = [0, 0];
-  return async (situation, cases) => {
+  return async (situation, wanted) => {
+    const inputs = inputsOf(situation);
+    const known = results.get(inputs) ?? new Map<string, AuditCaseResult>();
+    results.set(inputs, known);
+    const cases = wanted.filter((it) => !known.has(keyOf(it)));
     all += cases.length;
     onTried?.(done, all);
     const onTrial = (): void => onTried?.(++done, all);
     const trials = await runAuditCases(situation, cases, { jobs, onTrial, ...(signal && { signal }) });
     for (const { faults, broken } of trials) if (broken !== undefined) throw new SimulationError(faults, broken);
-    return trials;
+    for (const [i, trial] of trials.entries()) known.set(keyOf(cases[i]!), trial);
+    return wanted.map((it) => known.get(keyOf(it))!);
   };
 }
 

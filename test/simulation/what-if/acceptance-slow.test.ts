@@ -115,6 +115,21 @@ test('renamed components are found by their addresses and places', () => {
   ]);
 });
 
+test('the components of a new active node correspond to those of the former one', () => {
+  const situation = sampleSituation(TWO_SWITCH_CONFIG, [
+    /^switches: .*/m,
+    'switches: { left: [alpha.eth0, alpha.eth1], right: [beta.eth0, beta.eth1] }',
+  ]);
+  const formerName = findFormerNames(situation, situation, { node: 'beta', former: 'alpha' });
+  const found = [
+    formerName('node', 'alpha'),
+    formerName('nic', 'beta.eth1'),
+    formerName('switch', 'right'),
+    formerName('trunk', 'right-core'),
+  ];
+  expect(found).toEqual(['beta', 'alpha.eth1', 'left', 'left-core']);
+});
+
 test.each([
   { why: 'nothing would notice', keys: 'resources: [{ address: 10.77.0.100 }]', ways: [] },
   { why: 'a unit is monitored', keys: WITH_UNIT, ways: [['program-die lb-02 web 1']] },

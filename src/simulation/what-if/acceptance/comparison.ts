@@ -1,11 +1,12 @@
 /** Compares the audit of a configuration with that of an earlier one, fault by fault. */
-import { parseFault } from '../../../../drivers/scenario/fault.js';
 import type { Ms } from '../../../core/input.js';
+import { withoutZone } from '../../../core/wire/ip.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
 import { holdersIn, type CompleteAudit } from '../audit.js';
 import type { AuditFinding } from '../finding.js';
-import { findFormerNames, type FormerName, type NameKind } from './former-names.js';
+import { addressesOf, type FormerName, type NameKind } from './former-names.js';
 import { downtimeIn, subjectsOf, type FaultSamples } from './samples.js';
+import { casesOf, Twins } from './twins.js';
 
 /** The typical downtime of a package or address after a fault. Null means that it stays down until the fault is repaired. */
 export interface DowntimeChange {
@@ -18,6 +19,10 @@ export interface DowntimeChange {
 export interface AuditComparison {
   worse: DowntimeChange[];
   better: DowntimeChange[];
+  /** The faults that no longer cause split brain, at the price of a little more downtime. */
+  tradeOffs: DowntimeChange[];
+  /** The downtime after faults of a kind that the earlier cluster could not have. */
+  uncompared: Omit<DowntimeChange, 'beforeMs'>[];
   /** The faults that cause split brain, and did not before. */
   newSplitBrains: string[];
   newFindings: AuditFinding[];
@@ -27,6 +32,8 @@ export interface AuditComparison {
   /** The packages whose failed service a health check or a monitor noticed before, and nothing notices now. */
   newlyUnwatched: string[];
   removedPackages: string[];
+  /** The virtual IPs that were removed from the remaining packages. */
+  removedAddresses: { package: string; address: string }[];
 }
 
 export interface SampledAudit extends CompleteAudit {
@@ -38,37 +45,83 @@ const RESOLUTION_MS: Ms = 5;
 /** A difference counts only if it exceeds the spread of the runs, or this share of the downtime if that is more, by the margin. */
 const CHANCE = { share: 0.1, marginMs: 20 };
 
+/** The end of a split brain may cost this many of the earlier `nodeTimeout`s, because a new node then waits for a vote and a lease. */
+const TRADE_OFF_TIMEOUTS = 3;
+
 export async function compareAudits(now: SampledAudit, before: SampledAudit): Promise<AuditComparison> {
-  const formerName = findFormerNames(now.situation, before.situation);
-  const formerSubject = (subject: string): string => formerName('package', subject);
-  const twins = pairFaults(now, before, formerName);
-  const served = Object.keys(holdersIn(before.report.singles));
-  const differences = twins.flatMap(([trial, former]) =>
-    subjectsOf(trial)
-      .filter((subject) => served.includes(formerSubject(subject)))
-      .filter((subject) => {
-        const [a, b] = [downtimeIn(trial, subject), downtimeIn(former, formerSubject(subject))];
-        return a !== b && Math.abs(a - b) > RESOLUTION_MS;
-      })
-      .map((subject) => ({ trial, former, subject })),
+  const twins = new Twins(now, before);
+  const isNewlySplit = (trial: AuditCaseResult): boolean =>
+    splitPackagesIn(now, trial).some((name) => !twins.counterpartsOf(trial, name).some(causesSplitBrain));
+  return {
+    ...(await compareDowntimes(now, before, twins)),
+    newSplitBrains: casesOf(now).filter(isNewlySplit).map(faultLine),
+    ...compareFindings(now, before, twins),
+    ...comparePackages(now, before, twins.formerName),
+  };
+}
+
+const causesSplitBrain = ({ twoHolders }: AuditCaseResult): boolean => twoHolders.length > 0;
+
+/** An address that belongs to no package stands for itself. */
+function splitPackagesIn({ situation }: CompleteAudit, { twoHolders }: AuditCaseResult): string[] {
+  const { packages } = situation.cluster;
+  return twoHolders.map(
+    ({ address }) =>
+      packages.find(({ name }) => addressesOf(packages, name).includes(withoutZone(address)))?.name ?? address,
   );
+}
+
+type DowntimeChanges = Pick<AuditComparison, 'worse' | 'better' | 'tradeOffs' | 'uncompared'>;
+
+/** A fault whose first run differs from that of the earlier fault with which it is compared. */
+interface Difference {
+  trial: AuditCaseResult;
+  former: AuditCaseResult;
+  subject: string;
+  formerSubject: string;
+}
+
+function findDifferences(
+  now: CompleteAudit,
+  twins: Twins,
+): { differences: Difference[] } & Pick<AuditComparison, 'uncompared'> {
+  const differences: Difference[] = [];
+  const uncompared: AuditComparison['uncompared'] = [];
+  for (const trial of casesOf(now))
+    for (const subject of subjectsOf(trial).filter((it) => twins.isCompared(it))) {
+      const formerSubject = twins.formerName('package', subject);
+      const counterparts = twins.counterpartsOf(trial, subject);
+      const afterMs = downtimeIn(trial, subject);
+      const beforeMs = Math.max(0, ...counterparts.map((it) => downtimeIn(it, formerSubject)));
+      const former = counterparts.find((it) => downtimeIn(it, formerSubject) === beforeMs);
+      // A fault is no improvement merely because another of its kind was worse.
+      const hasChanged =
+        afterMs > beforeMs + RESOLUTION_MS || (counterparts.length === 1 && beforeMs > afterMs + RESOLUTION_MS);
+      if (!hasChanged) continue;
+      if (former !== undefined) differences.push({ trial, former, subject, formerSubject });
+      else uncompared.push({ fault: faultLine(trial), subject, afterMs: finiteMedian([afterMs]) });
+    }
+  return { differences, uncompared };
+}
+
+async function compareDowntimes(now: SampledAudit, before: SampledAudit, twins: Twins): Promise<DowntimeChanges> {
+  const { differences, uncompared } = findDifferences(now, twins);
   await now.samples.repeat(differences.map(({ trial }) => trial));
   await before.samples.repeat(differences.map(({ former }) => former));
-  const changes: Pick<AuditComparison, 'worse' | 'better'> = { worse: [], better: [] };
-  for (const { trial, former, subject } of differences) {
-    const [is, was] = [now.samples.downtimes(trial, subject), before.samples.downtimes(former, formerSubject(subject))];
+  const changes: DowntimeChanges = { worse: [], better: [], tradeOffs: [], uncompared };
+  const allowanceMs = TRADE_OFF_TIMEOUTS * before.situation.cluster.timing.nodeTimeoutMs;
+  for (const { trial, former, subject, formerSubject } of differences) {
+    const [is, was] = [now.samples.downtimes(trial, subject), before.samples.downtimes(former, formerSubject)];
     const change = { fault: faultLine(trial), subject, beforeMs: finiteMedian(was), afterMs: finiteMedian(is) };
-    if (exceedsByMoreThanChance(is, was)) changes.worse.push(change);
-    else if (exceedsByMoreThanChance(was, is)) changes.better.push(change);
+    if (exceedsByMoreThanChance(was, is)) changes.better.push(change);
+    if (!exceedsByMoreThanChance(is, was)) continue;
+    const endsSplitBrain =
+      before.samples.runs(former).some(causesSplitBrain) && !now.samples.runs(trial).some(causesSplitBrain);
+    const isAffordable = !is.includes(Infinity) && median(is) - median(was) <= allowanceMs;
+    if (endsSplitBrain && isAffordable) changes.tradeOffs.push(change);
+    else changes.worse.push(change);
   }
-  return {
-    ...changes,
-    newSplitBrains: twins.flatMap(([trial, former]) =>
-      trial.twoHolders.length > 0 && former.twoHolders.length === 0 ? faultLine(trial) : [],
-    ),
-    ...compareFindings(now, before, formerName),
-    ...comparePackages(now, before, formerName),
-  };
+  return changes;
 }
 
 const median = (sorted: readonly Ms[]): Ms => sorted[sorted.length >> 1]!;
@@ -80,49 +133,6 @@ export function exceedsByMoreThanChance(longer: readonly Ms[], shorter: readonly
   if (usualMs === Infinity) return false;
   const spreadMs = shorter.findLast((ms) => ms < Infinity)! - shorter[0]!;
   return median(longer) - usualMs > Math.max(spreadMs, CHANCE.share * usualMs) + CHANCE.marginMs;
-}
-
-/** Returns each fault that both audits have, with its earlier result. */
-function pairFaults(
-  now: CompleteAudit,
-  before: CompleteAudit,
-  formerName: FormerName,
-): [AuditCaseResult, AuditCaseResult][] {
-  const earlier = new Map<string, AuditCaseResult>();
-  const casesOf = ({ report, pairs }: CompleteAudit): AuditCaseResult[] => [...report.singles, ...pairs];
-  for (const trial of casesOf(before))
-    earlier.set(
-      identityOf(trial, (_, name) => name),
-      trial,
-    );
-  // A service that is watched in a new way is compared with the slowest way in which its failure was noticed before.
-  const slowestOfService = ({ parts }: AuditCaseResult): AuditCaseResult | undefined =>
-    before.report.singles.find(
-      (trial) => isServiceFault(trial) && trial.parts[0]!.name === formerName('package', parts[0]!.name),
-    );
-  return casesOf(now).flatMap((trial): [AuditCaseResult, AuditCaseResult][] => {
-    const isSingleService = isServiceFault(trial) && trial.parts.length === 1;
-    const former =
-      earlier.get(identityOf(trial, formerName)) ?? (isSingleService ? slowestOfService(trial) : undefined);
-    return former ? [[trial, former]] : [];
-  });
-}
-
-/** Identifies the faults of a case. The failure of a service is the same on whichever node it runs, and whichever checks notice it. */
-function identityOf({ faults }: AuditCaseResult, nameOf: FormerName): string {
-  const identities = faults.map(parseFault).map((fault) => {
-    if (fault.fault === 'service-off') return `${fault.fault} ${nameOf('package', fault.package)}`;
-    if (fault.fault === 'program-die') return `${fault.fault} ${nameOf('package', fault.package)} ${fault.nth}`;
-    return JSON.stringify({
-      ...fault,
-      ...('node' in fault && { node: nameOf('node', fault.node) }),
-      ...('at' in fault && fault.at && { at: nameOf('nic', `${fault.at.node}.${fault.at.nic}`) }),
-      ...('switch' in fault && { switch: nameOf('switch', fault.switch) }),
-      ...('trunk' in fault && fault.trunk && { trunk: nameOf('trunk', fault.trunk) }),
-      ...('client' in fault && { client: nameOf('target', fault.client) }),
-    });
-  });
-  return [...new Set(identities)].sort().join();
 }
 
 /** The kind of name that each kind of finding has. Null means that a cluster has at most one such finding. */
@@ -144,36 +154,38 @@ const FINDING_NAMES: Record<AuditFinding['kind'], NameKind | null> = {
   heartbeat: null,
 };
 
+/** Returns the former names as each package sees them that the finding takes down or splits. */
+function viewsOf(now: CompleteAudit, twins: Twins, { faults, subjects }: AuditFinding): FormerName[] {
+  const revealing = now.report.singles.filter((trial) => faults.includes(trial.faults.join(', ')));
+  const harmed = [...subjects, ...revealing.flatMap((trial) => splitPackagesIn(now, trial))];
+  return harmed.length === 0 ? [twins.formerName] : harmed.map((subject) => twins.formerNamesFor(subject));
+}
+
 function compareFindings(
   now: CompleteAudit,
   before: CompleteAudit,
-  formerName: FormerName,
+  twins: Twins,
 ): Pick<AuditComparison, 'newFindings' | 'fixedFindings'> {
   const privateNets = ({ situation }: CompleteAudit): number =>
     situation.cluster.nets.filter(({ heartbeat }) => heartbeat === 'private').length;
-  const isSame = (finding: AuditFinding, former: AuditFinding): boolean => {
-    if (finding.kind !== former.kind) return false;
-    if (finding.kind === 'heartbeat') return privateNets(now) >= privateNets(before);
+  const isSame = (finding: AuditFinding, former: AuditFinding, formerName: FormerName): boolean => {
     const kind = FINDING_NAMES[finding.kind];
-    return kind === null || formerName(kind, finding.name) === former.name;
+    return finding.kind === former.kind && (kind === null || formerName(kind, finding.name) === former.name);
   };
   const [findings, earlier] = [now.report.findings, before.report.findings];
-  return {
-    newFindings: findings.filter((finding) => !earlier.some((former) => isSame(finding, former))),
-    fixedFindings: earlier.filter(
-      (former) =>
-        !findings.some(
-          (finding) => isSame(finding, former) || (finding.kind === 'heartbeat' && former.kind === 'heartbeat'),
-        ),
-    ),
-  };
+  const isNew = (finding: AuditFinding): boolean =>
+    (finding.kind === 'heartbeat' && privateNets(now) < privateNets(before)) ||
+    viewsOf(now, twins, finding).some((view) => !earlier.some((former) => isSame(finding, former, view)));
+  const remains = (former: AuditFinding): boolean =>
+    findings.some((finding) => viewsOf(now, twins, finding).some((view) => isSame(finding, former, view)));
+  return { newFindings: findings.filter(isNew), fixedFindings: earlier.filter((former) => !remains(former)) };
 }
 
 function comparePackages(
   now: CompleteAudit,
   before: CompleteAudit,
   formerName: FormerName,
-): Pick<AuditComparison, 'newlyUnjudged' | 'newlyUnwatched' | 'removedPackages'> {
+): Pick<AuditComparison, 'newlyUnjudged' | 'newlyUnwatched' | 'removedPackages' | 'removedAddresses'> {
   const namesIn = ({ situation }: CompleteAudit): string[] => situation.cluster.packages.map(({ name }) => name);
   const former = (name: string): string => formerName('package', name);
   const [runs, ran] = [holdersIn(now.report.singles), holdersIn(before.report.singles)];
@@ -189,5 +201,10 @@ function comparePackages(
       (name) => name in runs && isWatched(before, former(name)) && !isWatched(now, name),
     ),
     removedPackages: namesIn(before).filter((name) => !namesIn(now).map(former).includes(name)),
+    removedAddresses: namesIn(now).flatMap((name) =>
+      addressesOf(before.situation.cluster.packages, former(name))
+        .filter((address) => !addressesOf(now.situation.cluster.packages, name).includes(address))
+        .map((address) => ({ package: name, address })),
+    ),
   };
 }

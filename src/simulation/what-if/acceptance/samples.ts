@@ -25,10 +25,15 @@ export class FaultSamples {
     for (const trial of fresh) this.#repeats.set(trial, results.splice(0, seeds.length));
   }
 
+  runs(trial: AuditCaseResult): AuditCaseResult[] {
+    return [trial, ...(this.#repeats.get(trial) ?? [])];
+  }
+
   /** Returns the downtime of the package or address in each run of the fault, from the shortest to the longest. */
   downtimes(trial: AuditCaseResult, subject: string): Ms[] {
-    const runs = [trial, ...(this.#repeats.get(trial) ?? [])];
-    return runs.map((run) => downtimeIn(run, subject)).sort((a, b) => (a === b ? 0 : a - b));
+    return this.runs(trial)
+      .map((run) => downtimeIn(run, subject))
+      .sort((a, b) => (a === b ? 0 : a - b));
   }
 }
 

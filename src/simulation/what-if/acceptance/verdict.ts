@@ -2,7 +2,13 @@
 import { formatConfigDuration } from '../../../config/values/duration.js';
 import type { Ms } from '../../../core/input.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
-import { createCaseSimulator, runCompleteAudit, type AuditOptions, type AuditResult } from '../audit.js';
+import {
+  createCaseSimulator,
+  runCompleteAudit,
+  type AuditOptions,
+  type AuditResult,
+  type CaseSimulator,
+} from '../audit.js';
 import type { AuditFinding } from '../finding.js';
 import type { WhatIfClusterInput } from '../situation.js';
 import { compareAudits, type AuditComparison, type SampledAudit } from './comparison.js';
@@ -40,8 +46,8 @@ export async function runJudgedAudit(
   situation: WhatIfClusterInput,
   { maxDowntimeMs, against }: AcceptanceCriteria,
   options: AuditOptions,
+  simulate: CaseSimulator = createCaseSimulator(options),
 ): Promise<JudgedAudit> {
-  const simulate = createCaseSimulator(options);
   const run = async (input: WhatIfClusterInput): Promise<SampledAudit> => ({
     ...(await runCompleteAudit(input, options.double, simulate)),
     samples: new FaultSamples(input, simulate),
