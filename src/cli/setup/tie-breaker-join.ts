@@ -127,8 +127,11 @@ async function addressSeenByNode(node: RemoteNode, log: Log): Promise<string | u
   const connection = (await node.shell.run('echo "$SSH_CONNECTION"')).toString();
   const source = parseAddress(connection.split(' ')[0]!)?.address;
   if (source === undefined) return undefined;
-  // A tie-breaker does not need the ip command otherwise, so it may be missing.
-  const stable = stableAddressFor(source, await listHostNics().catch(() => []));
+  // A tie-breaker does not need the native module or the ip command otherwise, so they may be missing.
+  const tagged = await import('../../host/network/tagged-addresses.js')
+    .then((it) => it.listTaggedIpv6Addresses())
+    .catch(() => []);
+  const stable = stableAddressFor(source, await listHostNics().catch(() => []), tagged);
   switch (stable.kind) {
     case 'static':
       return stable.address;
@@ -136,7 +139,9 @@ async function addressSeenByNode(node: RemoteNode, log: Log): Promise<string | u
       log(`This host's address ${stable.address} is assigned automatically. Make sure that it does not change.`);
       return stable.address;
     case 'none':
-      log(`${node.host} sees this host as ${source}, a temporary address, and this host has no other in that subnet.`);
+      log(
+        `${node.host} sees this host as ${source}, a temporary address, and this host has no other in that subnet that is sure to stay.`,
+      );
       return undefined;
   }
 }
