@@ -106,7 +106,7 @@ export function isSimulation(path: string, text: string = textOf(path)): boolean
 
 /** Guests, packages and the gateway's servers contain a copy of Node. conda-forge's build cannot be copied, so they use the host's. */
 export function copiesNode(path: string): boolean {
-  return /^test\/(?:vm|packaging|recipes\/gateway)\//.test(path);
+  return /^test\/(?:vm|packaging|recipes\/gateway)\//.test(path) || path === 'test/deb/networkd-kernel.test.ts';
 }
 
 export function testFiles(): string[] {

@@ -90,7 +90,7 @@ export interface Route {
   expiresS?: number;
   /** The next hops of a multipath route, including the one on this NIC. It is absent for an ordinary route. */
   nextHops?: NextHop[];
-  /** The ID of the route's nexthop object (RTA_NH_ID). Such routes are reported to the operator but never moved. */
+  /** The ID of the route's nexthop object (RTA_NH_ID). Such a route is never moved, but an advertised one is copied. */
   nextHopId?: number;
   /**
    * The attributes that baton does not interpret, kept verbatim as a map from rta_type to the payload in hex. A

@@ -5,6 +5,7 @@
  *
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
+import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
 import { isDeepEqual } from '../../../src/core/base/equality.js';
 import type { Address, NicObservation, Route, UnlistedAddress } from '../../../src/core/input.js';
 import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
@@ -101,6 +102,7 @@ export class KernelStateCache {
   #linksStale = true;
   /** Whether routes were reread since the set of their gateways was last computed. */
   #routesChanged = true;
+  #nextHopCompatMode: string | undefined;
   /** Whether any NIC may have changed since the last flush. */
   #touched = true;
   #carrierLosses: string[] = [];
@@ -174,6 +176,17 @@ export class KernelStateCache {
     this.#wasPolled = this.#areLacpLinksStale = this.#areUnlistedAddressesStale = true;
     const tables: Table[] = groups ? ['settings', 'groups'] : ['settings'];
     for (const nic of nics) this.#mark(this.#monitored.get(nic), ...tables);
+    this.#pollNextHopCompatMode();
+  }
+
+  /** This sysctl decides whether a dump has the gateway of a route with a nexthop object. */
+  #pollNextHopCompatMode(): void {
+    const affected = [...this.#monitored.values()].filter(({ routes6 }) =>
+      routes6.some((it) => it.nextHopId !== undefined),
+    );
+    const [mode] = affected.length > 0 ? Object.values(readNicSysctls('', ['ipv4/nexthop_compat_mode'])) : [];
+    if (mode !== this.#nextHopCompatMode) for (const monitored of affected) this.#mark(monitored, 'routes6');
+    this.#nextHopCompatMode = mode;
   }
 
   /** Marks the routes as stale, except in a large table with a default route, where no decision depends on the others. */
@@ -344,6 +357,8 @@ export class KernelStateCache {
   }
 
   #onRoute(route: Route | null, replaces: boolean): void {
+    if (route?.nic === '' && hidesAdvertisedGateway(route))
+      for (const each of this.#monitored.values()) this.#mark(each, 'routes6');
     if (route === null || !isRouteInNicObservations(route)) return;
     // The kernel does not report the removal of a replaced route, which may have been on another NIC.
     const table = `routes${route.family}` as const;

@@ -1,4 +1,5 @@
 /** Dumps addresses, routes and neighbor entries from the kernel, grouped by NIC. */
+import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
 import type { Address, Neighbour, Route } from '../../../src/core/input.js';
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from '../netlink/address.js';
 import { sampleBulkRoutes } from '../netlink/bulk-routes.js';
@@ -40,11 +41,18 @@ export function dumpRoutes(
 ): EntriesByIfindex<Route> {
   const filter = session.filters ? ifindex : 0;
   const isWanted = sampleBulkRoutes(filter);
+  let lacksNics = false;
   const decodeReported = (payload: Buffer): Route | null => {
     const route = isWanted(payload) ? decodeRoute(payload, names) : null;
+    if (route?.nic === '' && hidesAdvertisedGateway(route)) {
+      // Only a dump that the kernel has filtered by interface reveals where such a route leads.
+      if (filter === 0) lacksNics = true;
+      else route.nic = names.nameOf(filter) ?? '';
+    }
     return route?.family === family && isRouteInNicObservations(route) ? route : null;
   };
   const found = emptyIfNicGone(() => session.dump(RTM_GETROUTE, encodeRouteDump(family, filter), decodeReported));
+  if (lacksNics && session.filters) return (one) => dumpRoutes(session, family, one, names)(one);
   const placed: [number, Route][] = [];
   for (const route of found)
     for (const nic of new Set(route.nextHops?.map((leg) => leg.nic) ?? [route.nic])) {

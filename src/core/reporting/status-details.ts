@@ -143,5 +143,5 @@ export type StandbyFault =
   | { code: 'health'; health: NicHealth; reason?: HealthReason }
   | { code: 'mtu' | 'link-type'; found: number | string; expected: number | string }
   | { code: 'not-member' | 'member'; master: string }
-  | { code: 'ipv6-disabled' | 'no-link-local' }
+  | { code: 'ipv6-disabled' | 'no-link-local' | 'hidden-gateway' }
   | { code: 'unexpected-address'; addresses: string[] };

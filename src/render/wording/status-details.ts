@@ -150,6 +150,8 @@ export function describeStandbyFault(fault: StandbyFault): string {
       return 'disable_ipv6 is set';
     case 'no-link-local':
       return 'it has no IPv6 link-local address';
+    case 'hidden-gateway':
+      return 'it cannot get the advertised IPv6 routes until the sysctl net.ipv4.nexthop_compat_mode is 1';
     case 'unexpected-address':
       return `it has an unexpected address (${fault.addresses.join(', ')})`;
   }

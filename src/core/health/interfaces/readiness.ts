@@ -4,6 +4,7 @@ import type { NicObservation } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { isDeepEqual } from '../../base/equality.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
+import { hidesAdvertisedGateway } from '../../io/advertised-gateway.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
 import { isLinkLocal } from '../../wire/ip.js';
@@ -68,6 +69,7 @@ function mismatchesWithPrimary(env: Host, file: NodeNet, standby: NicObservation
   const why: StandbyFault[] = [];
   const primary = env.host[file.primary];
   if (primary !== undefined) why.push(...differences(primary, standby));
+  if (primary?.routes.some(hidesAdvertisedGateway)) why.push({ code: 'hidden-gateway' });
   const carried = [...(primary?.addresses ?? []), ...file.addresses.map((it) => ({ ...it, local: it.address }))];
   if (carried.some(({ family, local }) => family === 6 && !isLinkLocal(local))) why.push(...withoutIpv6(standby));
   return why;

@@ -5,15 +5,14 @@
  * again, because the primary may be dead. They are removed when the addresses return to the primary.
  */
 import type { NicObservation, Route } from '../../input.js';
+import { hidesAdvertisedGateway, PROTOCOL_RA } from '../../io/advertised-gateway.js';
 import { BATON_ADDRESS_PROTOCOL, routeOnNic } from './identity.js';
 
-/** The routing protocol number of router advertisements (RTPROT_RA in linux/rtnetlink.h). */
-const PROTOCOL_RA = 9;
 /** The metric of an IPv6 route that specifies none. */
 const METRIC_DEFAULT = 1024;
 
-export function isFromRouterAdvertisement({ protocol, nextHopId }: Route): boolean {
-  return protocol === PROTOCOL_RA && nextHopId === undefined;
+export function isFromRouterAdvertisement({ protocol }: Route): boolean {
+  return protocol === PROTOCOL_RA;
 }
 
 /**
@@ -38,7 +37,7 @@ export function routeForNic(route: Route, primaryNic: string, nic: string): Rout
 export function readAdvertisedRoutes(observed: NicObservation, primaryNic: string): Route[] {
   if (observed.nic === primaryNic)
     return observed.routes
-      .filter(isFromRouterAdvertisement)
+      .filter((route) => isFromRouterAdvertisement(route) && !hidesAdvertisedGateway(route))
       .flatMap((route) => nextHopsOver(route, primaryNic, primaryNic));
   return observed.routes.filter(isCopiedRaRoute).flatMap((copy) => {
     const metric = (copy.metric ?? METRIC_DEFAULT) + 1;
@@ -53,6 +52,8 @@ export function readAdvertisedRoutes(observed: NicObservation, primaryNic: strin
 function nextHopsOver(route: Route, nic: string, primaryNic: string): Route[] {
   const { nextHops, ...rest } = route;
   delete rest.expiresS;
+  // A nexthop object is bound to its interface, so a copy names the gateway itself.
+  delete rest.nextHopId;
   if (nextHops === undefined) return [{ ...rest, nic: primaryNic }];
   return nextHops.flatMap(({ nic: over, gateway, flags }) =>
     over === nic ? [{ ...rest, nic: primaryNic, flags, ...(gateway !== undefined && { gateway }) }] : [],

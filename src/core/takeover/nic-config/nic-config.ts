@@ -54,8 +54,8 @@ export function emptyNicConfig(at: Ms): NicConfig {
  * address, or learns it.
  */
 export function routeHandlingOnFailover(route: Route, addresses: readonly Address[]): RouteHandling {
-  if (route.nextHopId !== undefined) return { stays: 'nexthop object' };
   if (isFromRouterAdvertisement(route) || isCopiedRaRoute(route) || isHostRouteOfVirtualIp(route)) return 'follows';
+  if (route.nextHopId !== undefined) return { stays: 'nexthop object' };
   if (route.protocol === 1) return { stays: 'redirect' };
   const daemon = routingDaemonOf(route.protocol);
   if (daemon !== undefined) return { stays: `routing daemon (${daemon})` };

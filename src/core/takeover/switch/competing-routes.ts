@@ -6,7 +6,7 @@
  */
 import type { Address, NicObservation, Route } from '../../input.js';
 import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';
-import { addressKey, metricOf } from '../nic-config/identity.js';
+import { addressKey, metricOf, routeKey } from '../nic-config/identity.js';
 import { routeHandlingOnFailover } from '../nic-config/nic-config.js';
 import { isKernelPrefixRoute, isWithinRoute, prefixRouteMetric } from '../nic-config/prefix-routes.js';
 import type { AddressMovePlanInput } from './plan-draft.js';
@@ -19,7 +19,20 @@ export function competingRoutes(input: AddressMovePlanInput): Route[] {
     .filter(({ nic }) => !input.usedByOtherNets?.includes(nic))
     .flatMap((idle) =>
       idle.routes.filter((route) => isAutoconfigured(route, idle, input) && competesWithTarget(route, input)),
-    );
+    )
+    .filter((route) => !mayDeleteNextHopRoute(route, input));
+}
+
+/**
+ * A route with a nexthop object is never deleted, because its network manager would put it back. The kernel matches such
+ * a route regardless of the interface and gateway in the request, so deleting an otherwise equal route could remove it too.
+ */
+function mayDeleteNextHopRoute(route: Route, { target, others, beside }: AddressMovePlanInput): boolean {
+  return [target, ...others, ...beside].some(({ routes }) =>
+    routes.some(
+      (it) => it.nextHopId !== undefined && it.protocol === route.protocol && routeKey(it) === routeKey(route),
+    ),
+  );
 }
 
 function isAutoconfigured(route: Route, idle: NicObservation, input: AddressMovePlanInput): boolean {

@@ -18,9 +18,9 @@ const LEARNT: Route = {
 };
 
 /** Returns a bench whose kernel has learned its IPv6 default route from a router advertisement. */
-function learnt(): TakeoverBench {
+function learnt(routes: Route[] = [LEARNT]): TakeoverBench {
   const kernel = makeTypicalKernel();
-  kernel.routes = [...kernel.routes.filter((x) => x.destination !== '::/0'), structuredClone(LEARNT)];
+  kernel.routes = [...kernel.routes.filter((x) => x.destination !== '::/0'), ...structuredClone(routes)];
   return new TakeoverBench(kernel).start();
 }
 
@@ -76,5 +76,38 @@ describe('a route learned from router advertisements', () => {
     bench.carrier('eth0', false);
     expect(bench.addresses('eth1')).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
     expect(bench.events('switch-failed')).toHaveLength(1);
+  });
+});
+
+describe('an advertised route with a nexthop object', () => {
+  const withObject: Route = { ...LEARNT, nextHopId: 7 };
+
+  it('is copied without the object, and only the copy is removed on failback', () => {
+    const bench = learnt([withObject]);
+    bench.pass(10_000);
+    bench.carrier('eth0', false);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth1 for ever', 'fe80::fe eth0 1800']);
+    expect(bench.kernel.routes.filter(({ nextHopId }) => nextHopId !== undefined)).toEqual([withObject]);
+    bench.carrier('eth0', true);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth0 1800']);
+    expect(bench.events('mended', 'not-moved')).toEqual([]);
+  });
+
+  it('is not copied if the kernel hides its gateway', () => {
+    const { gateway: _, ...hidden } = withObject;
+    const bench = learnt([hidden]);
+    bench.carrier('eth0', false);
+    expect(bench.addresses('eth1')).toContain('fd77::1');
+    expect(defaultRoutes(bench)).toHaveLength(1);
+  });
+
+  it.each([
+    { why: 'it is on the idle standby', primary: LEARNT, standby: withObject, left: 2 },
+    { why: "deleting the standby's route could hit it", primary: withObject, standby: LEARNT, left: 2 },
+    { why: 'only plain routes compete', primary: LEARNT, standby: LEARNT, left: 1 },
+  ])('is never deleted as a competing route: $why', ({ primary, standby, left }) => {
+    const bench = learnt([primary, { ...standby, nic: 'eth1' }]);
+    bench.pass(5000);
+    expect(defaultRoutes(bench)).toHaveLength(left);
   });
 });
