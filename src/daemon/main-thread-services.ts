@@ -18,7 +18,7 @@ import type { EngineHandle } from './engine/engine-handle.js';
 import { watchPrerequisites } from '../host/prerequisites.js';
 import type { DaemonOptions } from './startup/preflight.js';
 import { runConfigReaderProcess } from './startup/reader.js';
-import { stopBeforeServicesAtShutdown } from './startup/shutdown-order.js';
+import { updateShutdownOrder } from './startup/shutdown-order.js';
 import { isSystemdService } from './startup/systemd-notify.js';
 import type { MainThreadActionRunner } from './runners.js';
 
@@ -65,7 +65,7 @@ export class MainThreadServices {
     if (!shadow && cluster.packages.some((pkg) => hooksOnNode(pkg, node).length > 0)) runners.openLauncher();
     if (!shadow && cluster.packages.some((pkg) => pkg.providerAddresses && pkg.nodes.includes(node)))
       runners.openLauncher();
-    if (!shadow && drained.length > 0 && isSystemdService()) this.#orderShutdown();
+    if (!shadow && isSystemdService()) this.#orderShutdown(cluster);
     if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     this.#roleGroups?.applyConfig(cluster);
     this.#configureCompanion();
@@ -106,11 +106,11 @@ export class MainThreadServices {
     this.#companion.applyConfig({ cluster, node, config, runDir, stateDir });
   }
 
-  #orderShutdown(): void {
-    stopBeforeServicesAtShutdown().catch((error: Error) =>
+  #orderShutdown(cluster: Cluster): void {
+    updateShutdownOrder(cluster, this.#context.node, this.#context.runDir).catch((error: Error) =>
       this.#context
         .log()
-        .warn(`a reboot may stop this host's services before their connections are drained: ${error.message.trim()}`),
+        .warn(`a reboot may stop this host's services before their clients have moved: ${error.message.trim()}`),
     );
   }
 
