@@ -12,6 +12,10 @@ export function findFailedTest(snapshot: ClusterSnapshot, pkg: Package, node: st
   if (failed !== undefined) return { code: 'test-failed', node, test: failed };
   const unrouted = findMissingRouteOnStandby(snapshot, pkg, node);
   if (unrouted !== undefined) return { code: 'no-route', node, family: unrouted.family };
+  return findMissingPrerequisite(snapshot, pkg, node);
+}
+
+export function findMissingPrerequisite(snapshot: ClusterSnapshot, pkg: Package, node: string): Reason | null {
   const prerequisites = snapshot.memory.prerequisites?.of[pkg.name]?.[node];
   for (const prerequisite in prerequisites)
     if (prerequisites[prerequisite] === null) return { code: 'prerequisite-missing', node, prerequisite };

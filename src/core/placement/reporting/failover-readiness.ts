@@ -10,7 +10,7 @@ import { progressivelyRelaxedSnapshots } from '../candidates/choice.js';
 import { whyMoveLimitForbidsFailover } from '../policies/damping.js';
 import * as group from '../candidates/group.js';
 import { inPriorityOrder } from '../candidates/priorities.js';
-import { findFailedTest } from '../candidates/readiness-tests.js';
+import { findFailedTest, findMissingPrerequisite } from '../candidates/readiness-tests.js';
 import type { ClusterSnapshot } from '../state.js';
 import { isRoomScarce, rehearseNodeLosses } from './failover-rehearsal.js';
 
@@ -114,6 +114,10 @@ function predictForPackage(
     }) ?? findFailedTest(snapshot, pkg, to);
   const drawbacks = drawback === null ? [] : [drawback];
   if (needsOperator) return { ok: false, blockers: [{ code: 'no-fencing', node: from }, ...drawbacks] };
+  // A failover still tries the node, because a lookup that was merely slow also counts as missing.
+  const missing = findMissingPrerequisite(snapshot, pkg, to);
+  if (missing !== null)
+    return { ok: false, blockers: [...drawbacks.filter(({ code }) => code !== missing.code), missing] };
   left[name] = { node: to, state: 'run' };
   // A node starts a package only after it has stored the placement.
   return { ok: !snapshot.nodes[to]?.failedTests?.includes('disk'), blockers: drawbacks };
@@ -135,7 +139,9 @@ function chooseStandby(context: PlacementContext, allowed: readonly string[], by
     const suits = (node: string): boolean => findBlocker(relaxed, node, { byOperator }) === null;
     const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(relaxed, node) === null;
     const to = (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
-    if (to !== undefined) return to;
+    if (to === undefined) continue;
+    if (findMissingPrerequisite(snapshot, candidate, to) === null) return to;
+    return allowed.find((node) => suits(node) && findFailedTest(snapshot, candidate, node) === null) ?? to;
   }
   return null;
 }

@@ -147,3 +147,21 @@ describe('standby readiness', () => {
     ]);
   });
 });
+
+it.each([
+  { why: 'the only standby lacks it', nodes: ['alpha', 'beta'], lacking: ['beta'], ok: false },
+  { why: 'only the active node lacks it', nodes: ['alpha', 'beta'], lacking: ['alpha'], ok: true },
+  { why: 'the second standby has it', nodes: ['alpha', 'beta', 'gamma'], lacking: ['beta'], ok: true },
+  { why: 'both standbys lack it', nodes: ['alpha', 'beta', 'gamma'], lacking: ['beta', 'gamma'], ok: false },
+])('a prerequisite decides whether a package and its dependent are ready: $why', ({ nodes, lacking, ok }) => {
+  const packages = [makePackage('web', { nodes }), makePackage('app', { nodes, dependsOn: ['web'] })];
+  const snapshot = makeSnapshot({ packages, placements: ['web@alpha', 'app@alpha'] });
+  const web = Object.fromEntries(
+    nodes.map((node) => [node, { 'the user www': lacking.includes(node) ? null : '33:33' }]),
+  );
+  snapshot.memory.prerequisites = { of: { web }, sayAt: 0 };
+  expect(predictFailoverReadiness(snapshot, () => false)).toMatchObject({
+    web: { ok, blockers: ok ? [] : [{ code: 'prerequisite-missing', node: 'beta' }] },
+    app: { ok },
+  });
+});
