@@ -273,11 +273,8 @@ function leaseLeftMs({ membership }: NodeStatus): number | null {
 
 function membershipToJson(membership: MembershipStatus | null): MembershipJson | null {
   if (membership === null) return null;
-  const { role, waiting, version, committed, voters, previousVoters, hasVote, fences, arbiter, failedTests } =
-    membership;
-  const known = { ...(arbiter && { arbiter }), ...(failedTests && { failedTests }) };
-  const former = previousVoters === undefined ? {} : { previousVoters };
-  return { role, waiting: waiting ?? null, version, committed, voters, ...former, hasVote, fences, ...known };
+  const { coordinator: _coordinator, term: _term, quorum: _quorum, leaseLeftMs: _leaseLeftMs, ...rest } = membership;
+  return { ...rest, waiting: rest.waiting ?? null };
 }
 
 function nodesToJson(daemon: DaemonStatus, wallMs: number): NodeJson[] {

@@ -215,3 +215,17 @@ test('the scheduling delay is shown only if it is abnormal, or on request', () =
     true,
   ]);
 });
+
+test('the JSON status has the optional membership fields that its schema lists', () => {
+  const required = {
+    role: 'follower' as const,
+    version: '1.1',
+    committed: null,
+    voters: [],
+    fences: [],
+    hasVote: true,
+  };
+  const listed = { ...required, cannotNotify: ['beta'], needsNoQuorum: true as const };
+  const membership = { ...listed, coordinator: 'beta', term: 1, quorum: true, leaseLeftMs: 500 };
+  expect(buildStatusDocument(daemonWith({ membership }), 0).membership).toEqual({ ...listed, waiting: null });
+});
