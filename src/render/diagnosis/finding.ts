@@ -26,6 +26,8 @@ export interface Finding extends Fact, Advice {
   alike?: Fact[];
   /** The effect on clients. If it is absent, the summary of all packages applies. */
   effect?: string;
+  /** Set if some clients may be cut off even though every package is being served. */
+  mayAffectClients?: true;
   /** The packages whose verdict this finding reports. */
   packages?: string[];
   /** `node` is absent if every node raises the alarm. */

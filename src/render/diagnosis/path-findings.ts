@@ -96,7 +96,8 @@ export function deadPathFindings(status: NodeStatus): Finding[] {
           subject: `${fault.switches?.every((it) => it.length === 1) ? place : `A trunk of network ${net}`} ${fault.alternatives ? 'may have' : 'has'} failed`,
         }),
         title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
-        ...(fault.kind === 'trunk' && status.packages.length > 0 && { effect: trunkEffect(status) }),
+        ...(fault.kind === 'trunk' &&
+          status.packages.length > 0 && { effect: trunkEffect(status), mayAffectClients: true }),
         action: placesToCheck(fault),
         causedBy: [`split ${net}`],
         covers: consequencesOf(status, fault),

@@ -48,7 +48,7 @@ function portFinding(status: NodeStatus, port: KnownPort, ports: readonly KnownP
   const effect = `Some clients of ${node} are affected: the connections that use ${nic} fail, while the others work.`;
   return {
     ...finding,
-    ...(port.mode === 'lacp' && { effect }),
+    ...(port.mode === 'lacp' && { effect, mayAffectClients: true }),
     ...(hasNetworkOutage(status, node) && { severity: 'critical' }),
     explains: (fact) => followsFromPort(status, { ...port, nets }, fact),
   };

@@ -257,6 +257,8 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await waitForText(bob, '.culprit', /trunk/);
     await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'attached' });
     await verdict(bob, /trunk .* has failed|network public is cut off/);
+    await waitForText(bob, '#verdict', 'may be cut off');
+    expect(await bob.locator('#verdict').textContent()).not.toContain('not affected');
     await saveScreenshot(bob, 'split');
     await lab.clearFault(parseFault('trunk left-right'));
     await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'detached' });

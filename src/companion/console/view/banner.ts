@@ -31,7 +31,9 @@ export function computeHealthBanner(
   const isServed = services.length > 0 && services.every(({ state }) => state === 'up' || state === 'stopped');
   // A lossy link may have moved a package, which resets its connections.
   const isAboutQuality = first.alarm !== undefined && catalogEntry(first.alarm.code).isAboutQuality === true;
-  const isHarmless = isServed && first.severity === 'warning' && first.packages === undefined && !isAboutQuality;
+  const mayAffectClients = problems.flatMap((it) => [it, ...it.related]).some((it) => it.mayAffectClients);
+  const isHarmless =
+    isServed && !mayAffectClients && first.severity === 'warning' && first.packages === undefined && !isAboutQuality;
   const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${first.effect || servicesSummary(services)}`;
   return { tone: colorForSeverity(first.severity), text: first.title, summary, problems };
 }
