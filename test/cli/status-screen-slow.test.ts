@@ -68,3 +68,15 @@ test('wrapping keeps a command on one line', () => {
     '  baton link unlock eth1',
   ]);
 });
+
+test.each([
+  { why: 'two addresses', carrying: ['192.168.100.101', '192.168.100.200'], isVerbose: false },
+  { why: 'a long IPv6 address', carrying: ['2001:db8:1111:2222:3333:4444:5555:6666'], isVerbose: false },
+  { why: 'all virtual IPs', carrying: ['10.77.0.1'], isVerbose: true },
+])('a terminal of 80 columns breaks no line with $why', ({ carrying, isVerbose }) => {
+  const daemon = structuredClone(healthy);
+  daemon.status.nics[0]!.carrying = carrying;
+  const lines = statusText(daemon, ansiColors, { width: 80, height: 60, isVerbose });
+  expect(lines.filter((line) => visibleWidth(line) > 80)).toEqual([]);
+  for (const address of carrying) expect(lines.join('\n')).toContain(address);
+});

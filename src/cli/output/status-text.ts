@@ -16,7 +16,7 @@ import { bondPortText, nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { fitsWidth, formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
-import { wrapProse } from '../../render/text/wrap.js';
+import { wrapProse, wrapTableRow } from '../../render/text/wrap.js';
 
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;
@@ -204,6 +204,7 @@ function screenBody(
   const { status } = daemon;
   const { membership } = status;
   const prose = (lines: readonly string[]): string[] => lines.flatMap((line) => wrapProse('', line, width));
+  const table = (rows: readonly string[]): string[] => rows.flatMap((row) => wrapTableRow(row, width));
   const tableWidth = isVerbose ? Infinity : width;
   const showsMembership = membership !== null && !(omitted.includes('membership') && isSettled(status, membership));
   const showsNics = !(omitted.includes('interfaces') && status.nics.every(isHealthyNic));
@@ -211,10 +212,10 @@ function screenBody(
   const hint = omitted.length > 0 ? paint.dim(' (add --verbose for more details)') : '';
   const sections = [
     [
-      ...packageTable(status, paint, tableWidth),
+      ...table(packageTable(status, paint, tableWidth)),
       ...prose(packageNotes(status, paint, omitted.includes('package notes'))),
     ],
-    status.peers.length > 0 ? nodeTable(status, paint, tableWidth) : [],
+    status.peers.length > 0 ? table(nodeTable(status, paint, tableWidth)) : [],
     prose([
       `${identityText(daemon, paint)}${hint}`,
       ...daemonText(daemon, paint, isVerbose),
@@ -222,7 +223,7 @@ function screenBody(
       ...(showsMembership ? membershipText(status, membership, paint, isVerbose) : []),
       ...keyRotationText(status.keys, status.node, paint),
     ]),
-    showsNics ? nicTable(daemon, paint, width) : [],
+    showsNics ? table(nicTable(daemon, paint, width)) : [],
     showsNets ? netTable(daemon, paint) : [],
     prose(ignoredFramesText(status, paint)),
   ];

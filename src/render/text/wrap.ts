@@ -1,5 +1,5 @@
 /** Breaks text into lines that fit a terminal. */
-import { visibleWidth } from './table.js';
+import { fitsWidth, visibleWidth } from './table.js';
 
 export const LINE_WIDTH = 100;
 
@@ -27,4 +27,18 @@ export function wrapProse(label: string, text: string, width: number): string[] 
   const indent = ' '.repeat(visibleWidth(label));
   const lines = wrapItems(text.match(WORD_OR_COMMAND) ?? [], width - indent.length);
   return lines.map((line, i) => `${i === 0 ? label : indent}${line}`);
+}
+
+const CONTINUATION_INDENT = '    ';
+
+/**
+ * Wraps the last cell of a table row, which a terminal would break in the middle of an address. The cell stays in its
+ * column, unless it needs fewer lines below the row or does not fit there.
+ */
+export function wrapTableRow(row: string, width: number): string[] {
+  if (visibleWidth(row) <= width) return [row];
+  const [, head = '', cell = row] = /^(.* {2})(.*)$/.exec(row) ?? [];
+  const inColumn = wrapProse(head, cell, width);
+  const below = [head.trimEnd(), ...wrapProse(CONTINUATION_INDENT, cell, width)].filter((line) => line !== '');
+  return fitsWidth(inColumn, width) && inColumn.length <= below.length ? inColumn : below;
 }
