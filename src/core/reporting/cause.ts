@@ -80,6 +80,7 @@ type TakeoverCause =
   | 'drain-timeout'
   | 'drained'
   | 'dropped-with-link'
+  | 'ipv6-enabled'
   | 'expired'
   | 'failed'
   | 'flushed'

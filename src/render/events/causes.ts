@@ -116,6 +116,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   'put-back-by-other': 'another program put addresses back on an inactive interface',
   'lost-with-link': 'the kernel dropped addresses or routes when the link went down',
   'dropped-with-link': 'the kernel dropped addresses or routes when the link went down',
+  'ipv6-enabled': 'IPv6 was enabled on the interface again',
   'left-by-earlier-run': 'an earlier run of batond left settings behind',
   'left-by-former-file': 'the previous configuration left addresses behind',
 };

@@ -13,9 +13,12 @@ import type { NicConfig } from '../nic-config/nic-config.js';
 const ONLINK = 4;
 
 export function nicConfigApplicableToTarget(nicConfig: NicConfig, target: NicObservation): NicConfig {
+  return withoutUnreachableRoutes(takesIpv6(target) ? nicConfig : withoutIpv6(nicConfig), target);
+}
+
+export function takesIpv6({ settings }: NicObservation): boolean {
   // A kernel without IPv6 does not have the setting.
-  const takesIpv6 = (target.settings['ipv6/conf/{nic}/disable_ipv6'] ?? '1') !== '1';
-  return withoutUnreachableRoutes(takesIpv6 ? nicConfig : withoutIpv6(nicConfig), target);
+  return (settings['ipv6/conf/{nic}/disable_ipv6'] ?? '1') !== '1';
 }
 
 function withoutIpv6(nicConfig: NicConfig): NicConfig {

@@ -23,6 +23,7 @@ import {
 import { onlyMonitors } from '../host/involvement.js';
 import { configuredAddressKeys, otherObservedNics } from '../host/own-nets.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
+import { takesIpv6 } from './applicable-config.js';
 import { competingRoutes } from './competing-routes.js';
 import { addressMoveInput, beginNetChange, configForTarget } from './net-change.js';
 import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
@@ -61,6 +62,8 @@ interface Drift {
    * and routes.
    */
   dropped: string[];
+  /** The IPv6 addresses and routes that are missing because IPv6 was disabled on the active interface. */
+  disabled: string[];
   /** The routes that the kernel rejected on the active interface and that are due to be retried. */
   refused: string[];
   /** The IPv6 addresses that another host also used, and for which duplicate address detection is due to be repeated. */
@@ -87,6 +90,7 @@ export function repairNicConfigIfNeeded(
     repairs.times = 0;
     clearTakeoverAlarm(context, `rival ${net.net}`);
   }
+  if (!takesIpv6(active)) repairs.lackedIpv6 = true;
   if (isWaitingForHostScripts(net, now) || net.ownAddresses.probe) return false;
   const late = unrecordedRoutesOnPrimaryNic(context, own, net);
   const known = withHostAdditionsFromPrimaryNic(context, own, net, late);
@@ -97,11 +101,14 @@ export function repairNicConfigIfNeeded(
     return readdWithoutDad(context, own, net, active);
   classifyLateConfig(found, net, late);
   found.late.push(...blockingRoutes(own, net, active, wanted));
+  if (repairs.lackedIpv6) attributeToDisabledIpv6(found);
+  if (takesIpv6(active) && found.disabled.length === 0) delete repairs.lackedIpv6;
   attributeToLinkLoss(found, net);
   const byOthers = [...found.missing, ...found.lost, ...(net.outcomes.leftOn == null ? found.astray : [])];
   const notByOthers = [
     ...found.astray,
     ...found.dropped,
+    ...found.disabled,
     ...found.ended,
     ...found.refused,
     ...found.disputed,
@@ -109,7 +116,7 @@ export function repairNicConfigIfNeeded(
     ...found.competing,
   ];
   if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.outcomes.retryAt) return false;
-  const supplied = found.missing.filter(
+  const supplied = [...found.missing, ...found.disabled].filter(
     (key) => configuredAddressKeys(own).includes(key) && !found.astray.includes(key),
   );
   if (!onlyMonitors(context.env)) net.nicConfig = withTaggedAddresses(known, supplied);
@@ -196,10 +203,18 @@ function attributeToLinkLoss(found: Drift, { linkLoss }: NetState): void {
   found.lost = [];
 }
 
-function causeOf({ missing, lost, astray, dropped, refused, disputed, late, competing }: Drift, net: NetState): Cause {
+function attributeToDisabledIpv6(found: Drift): void {
+  found.disabled = [...found.missing, ...found.lost].filter((key) => key.includes(':'));
+  found.missing = found.missing.filter((key) => !key.includes(':'));
+  found.lost = found.lost.filter((key) => !key.includes(':'));
+}
+
+function causeOf(found: Drift, net: NetState): Cause {
+  const { missing, lost, astray, dropped, disabled, refused, disputed, late, competing } = found;
   if (missing.length > 0) return net.repairs.wasComplete ? 'removed-by-other' : 'raised-at-start';
   if (astray.length > 0) return net.outcomes.leftOn == null ? 'put-back-by-other' : 'not-taken-back';
   if (lost.length > 0) return 'removed-by-other';
+  if (disabled.length > 0) return 'ipv6-enabled';
   if (dropped.length > 0) return 'dropped-with-link';
   if (late.length > 0) return 'configured-late';
   if (refused.length > 0) return 'refused-before';
@@ -314,5 +329,5 @@ function findDrift(
   const competing = competingRoutes(addressMoveInput(context, own, active, wanted))
     .filter(({ nic }) => nic !== own.primary)
     .map(({ destination }) => destination);
-  return { missing, lost, astray, dropped: [], ended, refused, disputed, late: [], competing };
+  return { missing, lost, astray, dropped: [], disabled: [], ended, refused, disputed, late: [], competing };
 }

@@ -133,6 +133,8 @@ export interface RepairState {
   holdUntil: Ms;
   /** The time of the last removal of an idle interface's competing routes. */
   competingRemovedAt?: Ms;
+  /** Set from when IPv6 is disabled on the active interface until its IPv6 addresses and routes are back. */
+  lackedIpv6?: true;
 }
 
 export interface OwnAddressesState {

@@ -41,9 +41,12 @@ test.for([
   { why: 'it has only addresses', keys: {} },
   { why: 'its program may move', keys: { ...PROGRAM, reachability: { failover: true } } },
 ])('the package moves if $why, and no other program is blamed', async ({ keys }) => {
-  const { lab, play, moves } = await start(keys);
+  const { lab, play, wait, moves } = await start(keys);
   await play('disable-ipv6 alpha', 6);
   expect([moves(), lab.currentOwner(VIRTUAL_IPV6)]).toEqual([['address-refused beta'], 'beta']);
+  await lab.clearFault(parseFault('disable-ipv6 alpha'));
+  await wait(3);
+  expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'mended', cause: 'ipv6-enabled' }));
   expect(lab.journal().filter(({ cause }) => cause === 'removed-by-other')).toEqual([]);
 });
 

@@ -34,6 +34,21 @@ describe('repairing the interface configuration', () => {
     ]);
   });
 
+  it.each(['eth0', 'eth1'])('no program is blamed for the address that %s lost while IPv6 was disabled', (nic) => {
+    const bench = new TakeoverBench().start();
+    if (nic === 'eth1') bench.carrier('eth0', false);
+    const { settings } = bench.kernel.nics[nic]!;
+    settings['ipv6/conf/{nic}/disable_ipv6'] = '1';
+    changeExternally(bench, address(bench, 'fd77::1', nic));
+    bench.pass(5000);
+    settings['ipv6/conf/{nic}/disable_ipv6'] = '0';
+    bench.observe();
+    bench.pass(5000);
+    changeExternally(bench, address(bench, 'fd77::1', nic));
+    bench.pass(5000);
+    expect(bench.events('mended')).toEqual(['mended ipv6-enabled', 'mended removed-by-other']);
+  });
+
   it('the administrator may remove an address that is not configured in baton and was never moved', () => {
     const bench = new TakeoverBench().start();
     changeExternally(bench, address(bench, '10.77.0.5'));
