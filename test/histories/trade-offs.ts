@@ -132,6 +132,11 @@ export const TRADE_OFFS = {
     boundMs: ONLY_DISRUPTION,
     find: (comparison) => movesAfter(comparison, /^drop-multicast/),
   },
+  'large-frames-lost': {
+    reason: 'Real clients need large frames, although the simulated ones send only small packets and lose nothing.',
+    boundMs: ONLY_DISRUPTION,
+    find: (comparison) => movesAfter(comparison, /^small-frames/),
+  },
   'shared-switch-flaps': {
     reason:
       'Without a ping target or a gateway, a standby that keeps its carrier cannot know that it shares the outages.',
