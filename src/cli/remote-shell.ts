@@ -5,7 +5,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { runToolSync } from '../../drivers/host-tool.js';
-import { shellQuote } from '../config/shell-quote.js';
+import { shellQuote, splitShellWords } from '../config/shell-quote.js';
 import { CommandFailure } from './command.js';
 import { waitUntilClear } from './cutover/system.js';
 
@@ -57,7 +57,9 @@ export class RemoteShell {
   }
 
   async #connect(): Promise<void> {
-    const [program, ...options] = this.options.ssh.trim().split(/\s+/);
+    const words = splitShellWords(this.options.ssh);
+    if (words === null) throw new CommandFailure('the value of --ssh has an unclosed quote, or ends with a backslash');
+    const [program, ...options] = words;
     const ssh = (this.#ssh = spawn(program || 'ssh', [...options, this.host, 'sh']));
     for (const name of ['stdout', 'stderr'] as const)
       ssh[name].on('data', (bytes: Buffer) => {
@@ -82,12 +84,15 @@ export class RemoteShell {
     const code = await this.#send(`sudo -k -n sh -c : </dev/null; ${END}`);
     if (code === 0) return void (await this.#send(`exec sudo -n ${rootShell}`));
     if (code !== 1) throw this.#failure();
-    if (!process.stdin.isTTY) throw this.#failure('If sudo needs a password, run this command in a terminal.');
+    const user = /^(?:ssh:\/\/)?(.+)@/.exec(this.host)?.[1] ?? 'USER';
+    const withoutTty = `If sudo requires a tty, run visudo on that host, and add the line: Defaults:${user} !requiretty`;
+    if (!process.stdin.isTTY)
+      throw this.#failure('If sudo needs a password, run this command in a terminal.', withoutTty);
     const password = `printf %s ${shellQuote((this.#passwordLine ??= askForPassword(this.host)))}`;
     // With `-k`, sudo always reads the password, which therefore never reaches the shell. It is tested first, because
     // sudo would wait for another attempt.
     const sudo = "sudo -k -S -p ''";
-    if ((await this.#send(`${password} | ${sudo} sh -c :; ${END}`)) !== 0) throw this.#failure();
+    if ((await this.#send(`${password} | ${sudo} sh -c :; ${END}`)) !== 0) throw this.#failure(withoutTty);
     await this.#send(`{ ${password}; cat; } | ${sudo} ${rootShell}; exit`);
   }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { RemoteShell } from '../../src/cli/remote-shell.js';
 import { directoryForTest } from '../kit/scoped-directory.js';
+import { splitShellWords } from '../../src/config/shell-quote.js';
 
 /** Returns the error of a script on a host whose ssh is replaced by this shell line. */
 async function failureOf(host: string, line: string, script = 'true'): Promise<string> {
@@ -29,4 +30,15 @@ test.each([
 test('a connection that breaks during a script does not reveal its output, which may be the key', async () => {
   const message = await failureOf('alpha', 'export SHELL_PID=$$; exec sh', 'echo secret; kill -9 $SHELL_PID');
   expect(message).toBe('alpha: the command ended without a message\nCopy the file.');
+});
+
+test.each([
+  { line: ' ssh  -p 2222 ', words: ['ssh', '-p', '2222'] },
+  { line: `ssh -o 'ProxyCommand=ssh -W "%h:%p" jump'`, words: ['ssh', '-o', 'ProxyCommand=ssh -W "%h:%p" jump'] },
+  { line: String.raw`ssh -oA="b \"c\" \d" my\ key ''`, words: ['ssh', String.raw`-oA=b "c" \d`, 'my key', ''] },
+  { line: 'ssh -i ~/$KEY;', words: ['ssh', '-i', '~/$KEY;'] },
+  { line: "ssh -o 'open", words: null },
+  { line: 'ssh \\', words: null },
+])('--ssh $line is split into words', ({ line, words }) => {
+  expect(splitShellWords(line)).toEqual(words);
 });

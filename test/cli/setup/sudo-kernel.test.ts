@@ -34,7 +34,7 @@ describe.skipIf(!asRoot || !hasTools)('baton join --sudo (needs root, sshd and s
   afterAll(() => servers.remove());
 
   test('a missing or wrong password changes nothing', async () => {
-    await servers.fail('beta', joinAs('asked'), 'run this command in a terminal');
+    await servers.fail('beta', joinAs('asked'), /run this command in a terminal[^]*Defaults:asked !requiretty/);
     await servers.fail('beta', `echo wrong | ${onTerminal(joinAs('asked'))}`, /asked@10.77.0.1: [^]*sudo/);
     expect(servers.tracesOn('beta')).toEqual([]);
   });
