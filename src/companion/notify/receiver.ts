@@ -14,6 +14,7 @@ import {
   PartialDeliveryError,
   UnconfirmedDeliveryError,
 } from './transport/rejected.js';
+import { describeDeliveryError } from './failure-text.js';
 
 /**
  * A configured receiver with its name, such as `webhook hooks.example.com`. The name contains no secret, and stays the
@@ -100,7 +101,8 @@ export async function deliverMessage(
     // A host with several addresses fails with an AggregateError that has one error per address and no message of its
     // own.
     const errors = (error instanceof AggregateError ? error.errors : [error]) as SystemError[];
-    const { message: text, code } = errors[0]!;
+    const { code } = errors[0]!;
+    const text = describeDeliveryError(to, errors[0]!);
     const isUnroutable = errors.every((it) => NO_ROUTE.includes(it.code ?? '') && it.address !== undefined);
     const redacted = receiverSecrets(to).reduce((rest, secret) => rest.replaceAll(secret, REDACTED_PLACEHOLDER), text);
     return {

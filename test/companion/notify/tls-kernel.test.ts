@@ -130,7 +130,7 @@ describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
   });
 
   test('a server with a certificate from an unknown CA receives neither the message nor the password', async () => {
-    const failed = { outcome: 'failed', why: expect.stringContaining('certificate') as unknown };
-    expect([await notify('right', ''), got]).toMatchObject([[failed, failed], []]);
+    const failed = { outcome: 'failed', why: expect.stringMatching(/not trusted.*update-ca-certificates$/) as unknown };
+    expect([await notify('right', '', 'SSL_CERT_FILE'), got]).toMatchObject([[failed, failed], []]);
   });
 });

@@ -12,7 +12,8 @@ import { trustedAuthorities } from './authorities.js';
 import { lookup } from './host-lookup.js';
 import { AccessDeniedError, MessageRejectedError, PartialDeliveryError, UnconfirmedDeliveryError } from './rejected.js';
 
-type SmtpError = SMTPConnection.SMTPError;
+/** The library replaces the code of a socket's error with its own, and keeps the first as `originalCode`. */
+type SmtpError = SMTPConnection.SMTPError & { originalCode?: string | undefined };
 
 /**
  * `replyMs` applies to the greeting and to each command, and `acceptMs` to the reply to the message. Both come from
@@ -118,7 +119,7 @@ function classify(error: SmtpError, isTransmitted: boolean, { user, pass }: { us
   const text = encoded.reduce((rest, it) => rest.replaceAll(it, REDACTED_PLACEHOLDER), error.message);
   if (responseCode === 0 && isTransmitted)
     return new UnconfirmedDeliveryError(`the server received the mail but did not confirm it: ${text}`);
-  if (responseCode < 500) return new Error(text);
+  if (responseCode < 500) return Object.assign(new Error(text), { code: error.originalCode });
   // The reply 530 asks for a login or for TLS, and says nothing about this message.
   const isAboutMessage = (code === 'EENVELOPE' || code === 'EMESSAGE') && responseCode !== 530;
   return isAboutMessage ? new MessageRejectedError(text) : new AccessDeniedError(text);
