@@ -9,6 +9,15 @@ export interface LicenseSection {
   terms: string;
 }
 
+/** A piece of other software in the package. `purl` is its package URL, by which vulnerability scanners identify it. */
+export interface BundledComponent extends LicenseSection {
+  name: string;
+  version: string;
+  /** The license, as an SPDX expression. */
+  license: string;
+  purl: string;
+}
+
 /** Every Debian system has these license texts, and Debian policy requires referring to them instead of copying them. */
 const COMMON_LICENSES = ['Apache-2.0', 'MPL-2.0'];
 
@@ -28,8 +37,9 @@ export function libraryLicense(
   root: string,
   { folder, name, version, license }: BundledLibrary,
   hasCommonLicenses = true,
-): LicenseSection {
+): BundledComponent {
   const title = `${name} ${version} (${license})`;
+  const component = { title, name, version, license, purl: `pkg:npm/${name.replace('@', '%40')}@${version}` };
   const readMatchingFiles = (pattern: RegExp): string =>
     readdirSync(join(root, folder))
       .filter((file) => pattern.test(file))
@@ -43,13 +53,13 @@ export function libraryLicense(
     const { author } = JSON.parse(readMatchingFiles(/^package\.json$/)) as { author?: string | { name: string } };
     const by = author === undefined ? '' : `By ${typeof author === 'string' ? author : author.name}.\n`;
     return {
-      title,
+      ...component,
       terms: `${by}The terms are ${place}.\n${readMatchingFiles(/^notice/i)}`,
     };
   }
   const terms = ownText || licenseSection(readMatchingFiles(/^readme/i));
   if (terms === '') throw new PackagingError(`${folder} has no license file, and its README has no license section`);
-  return { title, terms: `${terms}\n${readMatchingFiles(/^notice/i)}` };
+  return { ...component, terms: `${terms}\n${readMatchingFiles(/^notice/i)}` };
 }
 
 /** Returns the license section of a README, or an empty string if there is none. */

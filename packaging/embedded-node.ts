@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { LicenseSection } from './copyright.js';
+import type { BundledComponent } from './copyright.js';
 import { PackagingError } from './packaging-error.js';
 import type { TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
@@ -80,7 +80,7 @@ interface CondaRecord {
 }
 
 /** Returns the licenses of the conda packages that provide Node and its libraries. conda keeps the texts in its cache. */
-function condaLicenses(node: TargetNode): LicenseSection[] {
+function condaLicenses(node: TargetNode): BundledComponent[] {
   const paths = [node.executable, ...privateLibraries(node.executable).flatMap(({ path }) => path ?? [])];
   const used = paths.map((path) => relative(node.prefix, path));
   const folder = join(node.prefix, 'conda-meta');
@@ -99,12 +99,19 @@ function condaLicenses(node: TargetNode): LicenseSection[] {
         ...(existsSync(cached) ? listFilesRecursively(cached).map((file) => join(cached, file)) : []),
         ...files.filter((file) => file.startsWith('share/licenses/')).map((file) => join(node.prefix, file)),
       ].map((file) => readFileSync(file, 'utf8'));
-      return { title: `${name} ${version} (${license})`, terms: [`License: ${license}`, ...texts].join('\n\n') };
+      return {
+        name,
+        version,
+        license,
+        purl: `pkg:conda/${name}@${version}`,
+        title: `${name} ${version} (${license})`,
+        terms: [`License: ${license}`, ...texts].join('\n\n'),
+      };
     });
 }
 
 /** Returns the license texts for everything that `embedNode` adds. Throws a `PackagingError` if one is missing. */
-export function nodeLicenses(node: TargetNode): LicenseSection[] {
+export function nodeLicenses(node: TargetNode): BundledComponent[] {
   if (existsSync(join(node.prefix, 'conda-meta'))) return condaLicenses(node);
   const places = ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((it) => join(node.prefix, it));
   const found = places.find((place) => existsSync(place));
@@ -112,5 +119,14 @@ export function nodeLicenses(node: TargetNode): LicenseSection[] {
     throw new PackagingError(
       `the package must include the license of Node, which was not found at ${places.join(' or ')}`,
     );
-  return [{ title: `Node.js ${node.version}`, terms: readFileSync(found, 'utf8') }];
+  return [
+    {
+      name: 'node',
+      version: node.version,
+      license: 'MIT',
+      purl: `pkg:generic/node@${node.version}`,
+      title: `Node.js ${node.version}`,
+      terms: readFileSync(found, 'utf8'),
+    },
+  ];
 }

@@ -14,6 +14,7 @@ import { PackagingError } from './packaging-error.js';
 import { addRuntime, type StagedBinaries } from './runtime.js';
 import type { TargetNode } from './target-node.js';
 import { listFilesRecursively, EXECUTABLE_MODE, PackageTree } from './tree.js';
+import { sbomText } from './sbom.js';
 
 export interface BuildOptions {
   root: string;
@@ -96,16 +97,16 @@ export function reproducibleEnvironment({ date }: Release): NodeJS.ProcessEnv {
 
 function addLicenses(
   tree: PackageTree,
-  { root, node }: BuildOptions,
+  { root, node, release }: BuildOptions,
   layout: Layout,
   libraries: readonly BundledLibrary[],
 ): void {
-  const parts = [
-    { title: 'baton', terms: readText(root, 'LICENSE') },
+  const bundled = [
     ...libraries.map((library) => libraryLicense(root, library, layout.hasCommonLicenses)),
     ...(node.isEmbedded ? nodeLicenses(node) : []),
   ];
-  tree.write(layout.licenses, copyrightText(parts));
+  tree.write(layout.licenses, copyrightText([{ title: 'baton', terms: readText(root, 'LICENSE') }, ...bundled]));
+  tree.write(`${DOC}/sbom.cdx.json`, sbomText(release, bundled));
 }
 
 function addSystemFiles(tree: PackageTree, root: string, layout: Layout, scratch: string): void {

@@ -1,0 +1,27 @@
+/** Generates the package's software bill of materials, in the JSON format of CycloneDX 1.5. */
+import type { Release } from './control.js';
+import type { BundledComponent } from './copyright.js';
+
+/** The document has no random serial number, so that the build stays reproducible. */
+export function sbomText(release: Release, bundled: readonly BundledComponent[]): string {
+  // npm may install the same version of a library in several directories.
+  const unique = new Map(bundled.map((it) => [it.purl, it]));
+  const document = {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.5',
+    version: 1,
+    metadata: {
+      timestamp: release.date.toISOString(),
+      component: { type: 'application', name: 'baton', version: release.version },
+    },
+    components: [...unique.values()].map(({ name, version, license, purl }) => ({
+      type: 'library',
+      'bom-ref': purl,
+      name,
+      version,
+      purl,
+      ...(license !== '' && { licenses: [{ expression: license }] }),
+    })),
+  };
+  return `${JSON.stringify(document, null, 2)}\n`;
+}
