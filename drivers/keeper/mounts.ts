@@ -18,6 +18,8 @@ interface TableEntry {
   point: string;
   type: string;
   source: string;
+  /** The options of the mount, followed by those of its file system. */
+  options: string[];
 }
 
 const LOCAL_TYPES = ['btrfs', 'overlay', 'rootfs', 'tmpfs', 'zfs'];
@@ -54,6 +56,14 @@ export function findMountedDevice(mount: Mount, hasMounted: boolean): Device | n
   return describeDevice(entry.source, entry.type === 'btrfs' ? deviceNumber(entry.source) : entry.number) ?? null;
 }
 
+/** Returns the mount that holds the path. */
+export function findMountOf(path: string): TableEntry | undefined {
+  const table = readTable();
+  const real = join(resolveLinks(path, table), '/');
+  const above = table.filter(({ point }) => real.startsWith(join(point, '/')));
+  return above.sort((a, b) => a.point.length - b.point.length).at(-1);
+}
+
 export function deviceReleaseCheckCommand({ path, number, diskseq }: Device, killsHolders: boolean): string[] {
   const program = fileURLToPath(new URL('build/Release/baton-device', packageRoot()));
   return [program, path, number, diskseq, ...(killsHolders ? [String(process.pid)] : [])];
@@ -83,9 +93,10 @@ function readTable(): TableEntry[] {
   const unescape = (field: string): string =>
     field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
   return (attempt(() => readFileSync('/proc/self/mountinfo', 'utf8')) ?? '').split('\n').flatMap((line) => {
-    const [, number, point = '', type = '', source = ''] =
-      /^\S+ \S+ (\S+) \S+ (\S+) .*? - (\S+) (\S*)/.exec(line) ?? [];
-    return number === undefined ? [] : { number, point: unescape(point), type, source: unescape(source) };
+    const [, number, point = '', ofMount = '', type = '', source = '', ofFileSystem = ''] =
+      /^\S+ \S+ (\S+) \S+ (\S+) (\S+).*? - (\S+) (\S*) ?(\S*)/.exec(line) ?? [];
+    const options = `${ofMount},${ofFileSystem}`.split(',');
+    return number === undefined ? [] : { number, point: unescape(point), type, source: unescape(source), options };
   });
 }
 

@@ -29,6 +29,7 @@ import { definesGateTables, stripGateTables } from './gate-tables.js';
 import { commandOutput } from './command-output.js';
 import { readMasqueradeRules } from './masquerade.js';
 import { probeSilentPeers } from './peer-probe.js';
+import { checkConfiguredCommands, type CommandFinding } from '../../host/programs/command-readiness.js';
 
 export interface HostProcess {
   pid: number;
@@ -76,7 +77,7 @@ export interface HostFacts extends GateFacts {
   /** The problems with the Unix group of the control socket. */
   group: UnixGroupProblem[];
   /** The problems with the commands and systemd units of packages. */
-  programs: ProgramFinding[];
+  programs: (ProgramFinding | CommandFinding)[];
   /** The privileges that batond needs but the kernel denies. */
   privileges: PrivilegeFinding[];
   /** The other programs that are bound to the UDP heartbeat port. */
@@ -311,7 +312,10 @@ export async function collectHostFacts(
     disks: await diskProblems(cluster),
     line: checkSerialLine(self),
     fencing: (await checkFenceAgents(cluster)).findings,
-    programs: await checkPackagePrograms(cluster, self),
+    programs: [
+      ...(await checkPackagePrograms(cluster, self)),
+      ...(await checkConfiguredCommands(cluster, self)).filter(({ severity }) => severity === 'error'),
+    ],
     group: await checkSocketGroup(cluster),
     privileges: checkPrivilegesIfRoot(cluster, self),
     port: checkHeartbeatPort(cluster, self),

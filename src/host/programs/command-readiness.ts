@@ -11,11 +11,13 @@ import { programsInStartOrder } from '../../core/placement/programs.js';
 import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { commandOfReceiver } from '../../config/model/notification.js';
+import { refusalOfMount } from '../../../drivers/agent/trust.js';
+import { noexecFix } from './noexec-fix.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 
 export interface CommandFinding {
-  severity: 'error' | 'note';
+  severity: 'error' | 'warning' | 'note';
   text: string;
   fix: string;
 }
@@ -25,6 +27,7 @@ interface Command {
   owner: string;
   path: string;
   user: string | undefined;
+  isNotification?: true;
 }
 
 /** Returns why `user` cannot run the program, null if it can, and undefined if that could not be determined. */
@@ -42,20 +45,37 @@ export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNod
   const commands = configuredCommands(cluster, self);
   const found = new Map<string, CommandFinding>();
   // The commands are tried only when running as root, because only root can switch to their users.
-  for (const { owner, path, user } of process.getuid?.() === 0 ? commands : []) {
-    const refusal = user === undefined ? null : await checkUserCanRun(path, user);
-    if (typeof refusal !== 'string') continue;
-    const text = `${owner} cannot be run: ${refusal}`;
-    const fix = isUnknownUserRefusal(refusal)
-      ? 'create the user, or correct `user` in the configuration file'
-      : `${path} must be a file that ${user} can execute and that only root or ${user} can change`;
-    found.set(text, { severity: 'error', text, fix });
+  for (const command of process.getuid?.() === 0 ? commands : []) {
+    const finding = await checkCommand(command);
+    if (finding !== null) found.set(finding.text, finding);
   }
   if ((commands.length === 0 && cluster.fenceAgents.length === 0) || isSystemdRunning()) return [...found.values()];
   const text = "systemd is not running, so the configured commands inherit batond's own capabilities";
   const fix =
     "start batond with every capability that the commands need (a test from your shell cannot verify this, because it runs with the shell's capabilities)";
   return [...found.values(), { severity: 'note', text, fix }];
+}
+
+async function checkCommand({ owner, path, user, isNotification }: Command): Promise<CommandFinding | null> {
+  const error = (reason: string, fix: string): CommandFinding => ({
+    severity: 'error',
+    text: `${owner} cannot be run: ${reason}`,
+    fix,
+  });
+  const checkMount = (): CommandFinding | null => {
+    const refusal = refusalOfMount(path);
+    return refusal && error(refusal.text, noexecFix(refusal)!);
+  };
+  // program-readiness.ts checks the commands that packages run as root.
+  if (user === undefined) return isNotification ? checkMount() : null;
+  const reason = await checkUserCanRun(path, user);
+  if (typeof reason !== 'string') return null;
+  if (isUnknownUserRefusal(reason))
+    return error(reason, 'create the user, or correct `user` in the configuration file');
+  return (
+    checkMount() ??
+    error(reason, `${path} must be a file that ${user} can execute and that only root or ${user} can change`)
+  );
 }
 
 function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
@@ -84,7 +104,8 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
   }
   for (const to of notify) {
     const run = commandOfReceiver(to);
-    if (run !== null) commands.push({ owner: 'a notification command', path: run.command[0]!, user: run.user });
+    if (run !== null)
+      commands.push({ owner: 'a notification command', path: run.command[0]!, user: run.user, isNotification: true });
   }
   return commands;
 }

@@ -3,7 +3,7 @@
  * show up before a failover.
  */
 import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
-import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import { refusalOfProgram, whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
@@ -17,6 +17,7 @@ import { checkPackageRoutes } from './route-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { commandOfCheck } from '../../core/configured/check-kinds.js';
+import { noexecFix } from './noexec-fix.js';
 
 export type { ProgramFinding };
 export { whyProgramIsUnsafeToRun };
@@ -59,10 +60,10 @@ function checkCommandPermissions(pkg: Package, self: ClusterNode): ProgramFindin
     ...hooksOnNode(pkg, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
   ];
   return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
-    const reason = whyProgramIsUnsafeToRun(path);
-    if (reason === null) return [];
-    const fix = `${path} must be an executable file that only root can change`;
-    return [{ severity: 'error', text: `a command of package ${pkg.name} cannot be run: ${reason}`, fix }];
+    const refusal = refusalOfProgram(path);
+    if (refusal === null) return [];
+    const fix = noexecFix(refusal) ?? `${path} must be an executable file that only root can change`;
+    return [{ severity: 'error', text: `a command of package ${pkg.name} cannot be run: ${refusal.text}`, fix }];
   });
 }
 

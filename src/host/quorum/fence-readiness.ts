@@ -21,6 +21,7 @@ import {
 } from './fence-findings.js';
 import { fenceAgentTraits } from './fence-traits.js';
 import { redactParameters } from '../../config/redaction/secrets.js';
+import { noexecFix } from '../programs/noexec-fix.js';
 
 export type { FenceFinding } from './fence-findings.js';
 
@@ -82,13 +83,13 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   };
 }
 
-function unusableAgentFinding(agent: FenceAgent, { text, isMissing }: Refusal): FenceFinding {
-  const fix = isMissing
+function unusableAgentFinding(agent: FenceAgent, refusal: Refusal): FenceFinding {
+  const fix = refusal.isMissing
     ? 'agent' in agent.run
       ? 'run: apt-get install fence-agents'
       : 'install the command at that path'
     : 'make the file and all its parent directories owned by root and writable only by root';
-  return fenceFinding(agent, 'missing', 'error', text, fix);
+  return fenceFinding(agent, 'missing', 'error', refusal.text, noexecFix(refusal) ?? fix);
 }
 
 function unreadableMetadataFinding(agent: FenceAgent, reason: string): FenceFinding {

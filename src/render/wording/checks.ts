@@ -41,6 +41,7 @@ const FAILURES: { [Code in CheckFailure['code']]: string | ((failure: CheckFailu
   'not-http': 'the response is not HTTP',
   'header-too-long': 'the response header is too long',
   'no-process': 'no such process',
+  'process-not-visible': 'hidepid hides processes from batond',
   'process-stopped': ({ pid }) => `process ${pid} is stopped`,
   'process-zombie': ({ pid }) => `process ${pid} is a zombie`,
   'file-exists': 'the file exists',
