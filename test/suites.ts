@@ -70,6 +70,7 @@ export const KERNEL_PARALLEL = [
   'test/drivers/provider/commands-kernel.test.ts',
   'test/drivers/simulator/kernel-facts-kernel.test.ts',
   'test/drivers/simulator/neighbour-facts-kernel.test.ts',
+  'test/host/hardened-kernel.test.ts',
   'test/host/network/gate-readiness-kernel.test.ts',
   'test/host/network/mac-readiness-kernel.test.ts',
   'test/host/programs/ocf-readiness-kernel.test.ts',

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { CheckFailure } from '../../src/core/input.js';
+import { findProcessHiding } from './process-hiding.js';
 
 /**
  * Matches the script name of the `baton` command as the distribution package or npm installs it. The process that runs
@@ -30,7 +31,7 @@ export async function whyProcessCheckFails(name: string, signal: AbortSignal): P
     }
     if (failure.code !== 'process-stopped') failure = { code: `process-${state}`, pid: Number(pid) };
   }
-  return failure;
+  return failure.code === 'no-process' && findProcessHiding() !== null ? { code: 'process-not-visible' } : failure;
 }
 
 /** Returns whether the process that last passed the check has not exited. */

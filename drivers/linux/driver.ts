@@ -37,6 +37,7 @@ import { ClientWatcher } from './clients/client-watcher.js';
 import { BondPortSockets } from './sockets/bond-port-sockets.js';
 import { NetworkIo, type NetworkIoConfig } from './sockets/network-io.js';
 import { encodeHeartbeatFrame } from '../../src/core/wire/heartbeat-frame.js';
+import type { SendRefusals } from './sockets/send-refusals.js';
 
 export type DaemonHandledAction =
   | Extract<
@@ -82,6 +83,8 @@ export interface LinuxDriverOptions extends LinuxDriverConfig {
    * port again.
    */
   portTaken?: (addresses: string[]) => void;
+  /** It learns of each heartbeat whether the host's firewall has refused it. */
+  refusals?: SendRefusals;
   /** Whether to request SCHED_FIFO for the calling thread. The default is true. */
   realTime?: boolean;
 }
@@ -145,6 +148,7 @@ export class LinuxDriver implements Driver {
       drop: (reason) => this.#drop(reason),
       wake: () => this.#wake.check(),
       portTaken: this.#options.portTaken,
+      refusals: this.#options.refusals,
     });
   }
 

@@ -16,6 +16,8 @@ export interface DaemonStatus {
   lateness: WakeUpLatency;
   /** The reason why lease renewals are nftables transactions instead of packets. It is absent if packets work. */
   renewalProblem?: string;
+  /** The mount options of /proc, if they hide other processes from batond. */
+  processHiding?: { hidepid: string; gid: number };
   shadow: boolean;
   /** The number of inputs that the state machine has handled since startup. */
   inputs: number;

@@ -65,6 +65,8 @@ import { StartupError } from '../host/startup-error.js';
 import { batchIntervalMs } from '../core/base/batching.js';
 import { recordNodeName } from '../host/last-name.js';
 import { findOwnNode } from '../host/own-node.js';
+import { findProcessHiding } from '../../drivers/agent/process-hiding.js';
+import { findBlindProcessChecks } from '../host/programs/hidden-processes.js';
 
 /**
  * The main thread ends the process this long after the engine thread should have stopped. The next daemon adopts
@@ -73,6 +75,8 @@ import { findOwnNode } from '../host/own-node.js';
 const STOP_SLACK_MS = 2000;
 /** The longest delay that Node's 32-bit timers support. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
+/** /proc can be remounted while batond runs. */
+const PROCESS_VISIBILITY_INTERVAL_MS = 10_000;
 
 /**
  * Runs the daemon until a signal stops it, and resolves to the process's exit code. Throws if the preflight checks
@@ -227,6 +231,7 @@ class Daemon {
       engine.send({ ask: 'keys', ...found, keys: keysById(found.keys) });
     });
     const endForecasts = shadow ? this.#startForecasts() : undefined;
+    const visibilityTimer = setInterval(() => this.#checkProcessVisibility(), PROCESS_VISIBILITY_INTERVAL_MS).unref();
     const onStop = (): void => void this.#stop('stop', 'exit');
     const onRestart = (): void => void this.#stop('restart', 'exit');
     process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
@@ -243,6 +248,7 @@ class Daemon {
     process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
     this.#log.info({ code }, 'batond ends');
     endWatch();
+    clearInterval(visibilityTimer);
     endForecasts?.();
     if (this.#isStopping) this.#stopTimeout.extend(COMPANION_SHUTDOWN_TIMEOUT_MS + STOP_SLACK_MS);
     await this.#services.close(this.#isStopping);
@@ -316,7 +322,19 @@ class Daemon {
       if (addresses.length > 0) this.#alarms.raise('port-taken', { port, error: found?.text, fix: found?.fix });
       else this.#alarms.clear('port-taken');
     };
+    engine.onHeartbeatsRefused = (addresses) => this.#reportRefusedHeartbeats(addresses);
     engine.onProbePortProblem = this.#alarms.reporter('probe-port', {});
+  }
+
+  #reportRefusedHeartbeats(refused: readonly string[]): void {
+    const { port, nodes } = this.#cluster;
+    const paths = nodes
+      .flatMap(({ name: node, nets }) =>
+        nets.flatMap(({ net, addresses }) => addresses.map(({ address }) => ({ node, net, address }))),
+      )
+      .filter(({ address }) => refused.includes(address));
+    if (paths.length === 0) this.#alarms.clear('heartbeats-refused');
+    else this.#alarms.raise('heartbeats-refused', { port, paths });
   }
 
   /**
@@ -382,8 +400,21 @@ class Daemon {
   /** Adds this thread's alarms and the state of the configuration file on disk to the engine's status. */
   async #status(): Promise<DaemonStatus> {
     const [daemon, diskFile] = await Promise.all([this.#engine.status(this.#options.shadow), this.#files.onDisk()]);
+    this.#checkProcessVisibility();
+    const processHiding = findProcessHiding();
     const status = { ...daemon.status, alarms: this.#alarms.mergedWith(daemon.status.alarms) };
-    return { ...daemon, status, ...(diskFile !== null && diskFile.state !== 'in-force' && { diskFile }) };
+    return {
+      ...daemon,
+      status,
+      ...(processHiding && { processHiding }),
+      ...(diskFile !== null && diskFile.state !== 'in-force' && { diskFile }),
+    };
+  }
+
+  #checkProcessVisibility(): void {
+    const blind = findBlindProcessChecks(this.#cluster, this.#node);
+    if (blind === null) this.#alarms.clear('processes-hidden');
+    else this.#alarms.raise('processes-hidden', blind);
   }
 
   async #stop(how: 'stop' | 'restart', then: 'exit' | 're-exec'): Promise<void> {

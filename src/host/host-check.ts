@@ -24,6 +24,7 @@ import { askProviders } from './programs/provider-readiness.js';
 import { checkFilePermissions } from './trust/unsafe-files.js';
 import { checkColdStartNames } from './quorum/cold-start-names.js';
 import { checkTieBreakerLocation } from './quorum/tie-breaker-location.js';
+import { checkProcessVisibility } from './programs/hidden-processes.js';
 
 /** Also checks who can change the configuration file at `path` and the scripts that it names, calls the providers, and tries the gate. */
 export async function checkHostAndFiles(
@@ -62,7 +63,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     ],
     dnsServer: await checkDnsServer(cluster, self),
     programs: await checkPackagePrograms(cluster, self),
-    commands: await checkConfiguredCommands(cluster, self),
+    commands: [...(await checkConfiguredCommands(cluster, self)), ...checkProcessVisibility(cluster, self.name)],
     fencing: await checkFenceAgents(cluster),
   };
 }

@@ -14,6 +14,7 @@ import {
   type NativeSocket,
 } from '../native/socket.js';
 import { setSocketBufferSize } from './socket-buffer.js';
+import type { SendRefusals } from './send-refusals.js';
 
 export interface DatagramSocketOptions {
   /** The local IP address, as 4 or 16 bytes. */
@@ -27,6 +28,7 @@ export interface DatagramSocketOptions {
   nic: string | null;
   /** Called when the kernel has dropped datagrams, before those that follow the gap are delivered. */
   onOverflow: () => void;
+  refusals: SendRefusals | undefined;
 }
 
 const BATCH = 32;
@@ -60,6 +62,8 @@ export class DatagramSocket {
   readonly #sendBuffer = new Uint8Array(BATCH * DATAGRAM_BYTES);
   readonly #spans = new Int32Array(2 * BATCH);
   readonly #addresses: Uint8Array;
+  readonly #destinations: Uint8Array[] = [];
+  readonly #refusals: SendRefusals | undefined;
   #addressLength = 0;
   #waiting = 0;
   /** Whether the queued datagrams are sent with MSG_CONFIRM. Send flags apply to a whole batch. */
@@ -77,6 +81,7 @@ export class DatagramSocket {
   ) {
     this.#onDatagram = onDatagram;
     this.#drop = drop;
+    this.#refusals = options.refusals;
     this.#port = options.port;
     this.#length = options.address.length;
     this.#addresses = new Uint8Array(BATCH * internetAddress(options.address).length);
@@ -137,6 +142,7 @@ export class DatagramSocket {
     if (this.#waiting === BATCH || confirms !== this.#confirms) this.flush();
     this.#confirms = confirms;
     const i = this.#waiting++;
+    this.#destinations[i] = to;
     this.#sendBuffer.set(bytes, i * DATAGRAM_BYTES);
     this.#spans[2 * i] = i * DATAGRAM_BYTES;
     this.#spans[2 * i + 1] = bytes.length;
@@ -161,7 +167,9 @@ export class DatagramSocket {
         this.#confirms ? MSG_CONFIRM : 0,
       );
       if (sent < 0) this.#drop(SEND_ERRORS[-sent] ?? 'datagram-unsent');
-      first += Math.max(sent, 1);
+      const next = first + Math.max(sent, 1);
+      for (let i = first; i < next; i++) this.#refusals?.record(this.#destinations[i]!, sent === -ERRNO.EPERM);
+      first = next;
     }
     this.#waiting = 0;
   }

@@ -17,6 +17,7 @@ import { formatIp, ipBytes, parseIp } from '../../../src/core/wire/ip.js';
 import type { Input, Ms } from '../../../src/core/input.js';
 import { DatagramSocket } from './datagram-socket.js';
 import type { NicRegistry } from '../interfaces/nics.js';
+import type { SendRefusals } from './send-refusals.js';
 
 export type DatagramReceived = Extract<Input, { kind: 'datagram-received' }>;
 export type HeartbeatSocketInput = DatagramReceived | Extract<Input, { kind: 'receive-overflowed' }>;
@@ -73,6 +74,7 @@ export class HeartbeatSockets {
   /** The addresses on which another program uses the heartbeat port. */
   readonly #portConflicts = new Set<string>();
   readonly #onPortConflict: (addresses: string[]) => void;
+  readonly #refusals: SendRefusals | undefined;
   #retry: NodeJS.Timeout | undefined;
   #enter: () => void = () => undefined;
   #leave: () => void = () => undefined;
@@ -85,6 +87,7 @@ export class HeartbeatSockets {
     handleInput: (input: HeartbeatSocketInput) => void,
     drop: (reason: string) => void,
     onPortConflict: (addresses: string[]) => void = () => undefined,
+    refusals?: SendRefusals,
   ) {
     this.#nics = nics;
     this.#port = port;
@@ -92,6 +95,7 @@ export class HeartbeatSockets {
     this.#handleInput = handleInput;
     this.#drop = drop;
     this.#onPortConflict = onPortConflict;
+    this.#refusals = refusals;
     nics.watch({
       appeared: () => undefined,
       vanished: (nic, ifindex) => this.#closeBound(nic, (_, bound) => bound.ifindex === ifindex),
@@ -188,6 +192,7 @@ export class HeartbeatSockets {
           address: ipBytes(address),
           port: this.#port,
           nic,
+          refusals: this.#refusals,
           onOverflow: () => this.#handleInput({ kind: 'receive-overflowed' }),
         },
         (from, arrival, bytes) => this.#receive(address, nic, from, arrival, bytes),

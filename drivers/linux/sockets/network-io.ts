@@ -15,6 +15,7 @@ import { PathTestReceiver } from './path-test-receiver.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { SenderSampler } from './sender-sampler.js';
 import { decodeHeartbeatFrame, NO_ADDRESS } from '../../../src/core/wire/heartbeat-frame.js';
+import type { SendRefusals } from './send-refusals.js';
 
 /** The socket and polling settings that come from the configuration file. */
 export interface NetworkIoConfig {
@@ -30,6 +31,7 @@ export interface NetworkIoListener {
   /** Called when the thread wakes up, so that a stall can be detected. */
   wake: () => void;
   portTaken: ((addresses: string[]) => void) | undefined;
+  refusals: SendRefusals | undefined;
 }
 
 export class NetworkIo {
@@ -44,7 +46,7 @@ export class NetworkIo {
   readonly datagrams: HeartbeatSockets;
 
   /** Opens all sockets. Throws `NodeJS.ErrnoException` without CAP_NET_RAW and CAP_NET_ADMIN. */
-  constructor(wiring: NetworkIoConfig, { take, drop, wake, portTaken }: NetworkIoListener) {
+  constructor(wiring: NetworkIoConfig, { take, drop, wake, portTaken, refusals }: NetworkIoListener) {
     const nics = new NicRegistry(wiring.nics);
     this.wiring = wiring;
     this.packets = new FrameReceiver(
@@ -72,7 +74,7 @@ export class NetworkIo {
       drop,
       wake,
     );
-    this.datagrams = new HeartbeatSockets(nics, wiring.port, wiring.addresses, take, drop, portTaken);
+    this.datagrams = new HeartbeatSockets(nics, wiring.port, wiring.addresses, take, drop, portTaken, refusals);
     this.counters = new CounterReader(nics);
     this.carrier = new CarrierPoller(nics, (nic, state) => take({ kind: 'carrier-changed', nic, state }));
   }

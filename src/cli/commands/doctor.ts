@@ -20,6 +20,7 @@ import { shellWord } from '../../config/shell-quote.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { diagnoseTieBreakerHost } from '../doctor/tie-breaker-host.js';
 import { unusualStartAdvice } from '../setup/start-advice.js';
+import { diagnoseHiddenProcesses } from '../doctor/hidden-processes.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';
@@ -50,7 +51,8 @@ export default class Doctor extends BatonCommand {
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     found.push(...diagnoseNodeVersion());
-    if (daemon !== null) found.push(...diagnoseSwap(daemon.pid), ...(await diagnoseRenewal(daemon)));
+    if (daemon !== null)
+      found.push(...diagnoseHiddenProcesses(daemon), ...diagnoseSwap(daemon.pid), ...(await diagnoseRenewal(daemon)));
     const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
     if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
     else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {

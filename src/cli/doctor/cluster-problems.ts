@@ -15,6 +15,7 @@ const EXAMINED: readonly ProblemKind[] = [
   'heartbeats-blocked',
   'file-not-applied',
   'file-unsafe',
+  'processes-hidden',
 ];
 
 export function diagnoseCluster(facts: HostFacts): Diagnosis[] {
@@ -40,6 +41,7 @@ function diagnoseFinding(finding: Finding, facts: HostFacts): Diagnosis | null {
   if (kind === 'no-quorum') return { what: kind, severity: 'error', text, fix: quorumAdvice(facts) };
   if (kind === 'node-lost' || kind === 'node-unheard') return diagnoseSilentPeer(about.node!, facts);
   if (kind === 'path-down') {
+    if (finding.causedBy?.includes('alarm heartbeats-refused')) return null;
     const fix =
       'Check the cables, switches and firewalls on that network. To see all heartbeat paths, run: baton links';
     return { what: 'path', severity: 'warning', text, fix };

@@ -5,6 +5,7 @@ import { adviseOnSilence } from '../../render/diagnosis/path-findings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
+import { networksRefusedTo } from '../../render/diagnosis/alarm-findings.js';
 
 /**
  * Describes the evidence that another node is running although its heartbeats do not arrive. Returns undefined if there
@@ -47,12 +48,17 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
       file.text,
       'Compare the digest that "baton check" prints on both nodes. Copy the correct configuration file to the other node, and restart batond there.',
     );
+  const ownFirewallFix =
+    networksRefusedTo(status, node).length > 0
+      ? `First allow outgoing UDP port ${cluster.port} on this node. Then run "baton doctor" on both nodes.`
+      : undefined;
   const blocked = about('heartbeats-blocked');
   if (blocked !== undefined || receivesPollFramesFrom(status, node)) {
     const text = blocked?.text ?? `poll frames from ${node} are arriving, but its heartbeats are not`;
     return found(
       text,
-      `Check that "port" is the same in both configuration files. On both nodes, ${openPortAdvice(evidence)}`,
+      ownFirewallFix ??
+        `Run "baton doctor" on ${node} too. Check that "port" is the same in both configuration files. On both nodes, ${openPortAdvice(evidence)}`,
     );
   }
   const others = (status.dropped['heartbeat-version'] ?? 0) + (status.dropped['poll-version'] ?? 0);
@@ -64,7 +70,8 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
   if (signs[node] !== undefined)
     return found(
       `${node} is running (${signs[node]}), but no heartbeats arrive from its batond`,
-      `On ${node}, run "systemctl status batond" and "baton doctor". If batond is running there, ${openPortAdvice(evidence)}`,
+      ownFirewallFix ??
+        `On ${node}, run "systemctl status batond" and "baton doctor". If batond is running there, ${openPortAdvice(evidence)}`,
     );
   return found(
     `${node} is unreachable: it sends no heartbeats, and none of its addresses answers`,

@@ -161,9 +161,15 @@ async function activate(
     await waitForStatus(cluster, self, undo.signal, (status) =>
       isInContact(status)
         ? null
-        : `${self.name} and ${remote.host} do not exchange heartbeats\nAllow UDP port ${cluster.port} between them, and retry.`,
+        : `${self.name} and ${remote.host} do not exchange heartbeats\n${firewallAdvice(cluster, status)}`,
     );
   }
+}
+
+function firewallAdvice({ port }: Cluster, { node, alarms }: NodeStatus): string {
+  const refusal = alarms.find(({ what }) => what === 'heartbeats-refused');
+  const advice = `Allow UDP port ${port} between them, in and out on both hosts, and retry.`;
+  return refusal === undefined ? advice : `On ${node}, ${refusal.text}.\n${advice}`;
 }
 
 /** Only a measured round trip shows that heartbeats pass in both directions. */

@@ -238,6 +238,12 @@ export type CablingFinding =
    */
   | { kind: 'undecided'; sides: [SegmentNic[], SegmentNic[]]; crossed: boolean };
 
+/** The mount options of /proc that hide other processes from batond. `gid` is the group that is exempt. */
+export interface ProcessHiding {
+  hidepid: string;
+  gid: number;
+}
+
 /** The alarms that batond raises outside the state machine: about its files and ports, the keeper and the companion process. */
 interface DaemonAlarmFacts {
   'state-directory': Failure & { path: string };
@@ -250,6 +256,8 @@ interface DaemonAlarmFacts {
   'file-not-applied': { path: string; problem: 'unusable' | 'edited'; rollback?: ConfigRollback };
   companion: Failure & { services: readonly string[] };
   'probe-port': Failure;
+  'processes-hidden': ProcessHiding & { packages: string[] };
+  'heartbeats-refused': { port: number; paths: { node: string; net: string; address: string }[] };
   'file-unsafe': Failure;
   console: Failure;
   notify: Failure;

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
 import { authorOf, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';
+import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
 
 export type OrderSender = (request: AuthoredRequest) => Promise<OperatorAnswer>;
 
@@ -11,7 +12,10 @@ const NO_LOGIN = 2 ** 32 - 1;
 
 /** Returns a text such as `ann (uid 1000)`, or `ann (uid 1000) as root` if she used sudo or su. */
 export function describePeer({ uid, pid }: PeerCredentials): string {
-  const login = uid === 0 ? Number(readOrEmpty(`/proc/${pid}/loginuid`)) : 0;
+  if (uid !== 0) return describeUser(uid);
+  const text = readOrEmpty(`/proc/${pid}/loginuid`);
+  if (text === '' && findProcessHiding() !== null) return `${describeUser(uid)}, login unknown`;
+  const login = Number(text);
   return login > 0 && login !== NO_LOGIN ? `${describeUser(login)} as root` : describeUser(uid);
 }
 

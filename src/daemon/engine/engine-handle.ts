@@ -35,6 +35,7 @@ export class EngineHandle {
   onFile: (action: ConfigFileAction) => void = () => {};
   onListeners: (name: string, news: PlannedMoveNotice) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
+  onHeartbeatsRefused: (addresses: string[]) => void = () => {};
   onProbePortProblem: (text: string | null) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
@@ -134,6 +135,9 @@ export class EngineHandle {
         break;
       case 'port-taken':
         this.onPortTaken(message.addresses);
+        break;
+      case 'heartbeats-refused':
+        this.onHeartbeatsRefused(message.addresses);
         break;
       case 'probe-port':
         this.onProbePortProblem(message.problem);

@@ -106,6 +106,8 @@ export type MessageFromEngine =
    * again.
    */
   | { say: 'port-taken'; addresses: string[] }
+  /** Lists the addresses to which the host's firewall keeps refusing heartbeats, whenever they change. */
+  | { say: 'heartbeats-refused'; addresses: string[] }
   /** Describes the probe ports that cannot be opened. `problem` is null when there are none left. */
   | { say: 'probe-port'; problem: string | null }
   /** Delivers a one-time message for the daemon's log. */

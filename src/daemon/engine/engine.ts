@@ -35,6 +35,7 @@ import { UPTIME_DATAGRAM, UptimeSharing } from '../logging/uptime-sharing.js';
 import { HookObserver } from '../hooks/hook-observer.js';
 import { ProbePorts } from '../probe/probe-ports.js';
 import { ENGLISH } from '../../render/wording/english.js';
+import { SendRefusals } from '../../../drivers/linux/sockets/send-refusals.js';
 
 class Engine {
   readonly #settings: EngineSettings;
@@ -94,6 +95,7 @@ class Engine {
       },
       local: (action) => this.#performLocal(action),
       portTaken: (addresses) => say({ say: 'port-taken', addresses }),
+      refusals: new SendRefusals((addresses) => say({ say: 'heartbeats-refused', addresses })),
     });
     this.#startedAt = this.#driver.now();
     const keys = this.#addKeys(settings.keys);

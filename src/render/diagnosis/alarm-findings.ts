@@ -3,6 +3,7 @@ import { catalogEntry } from '../alarm/catalog.js';
 import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
 import { networksDown } from '../alarm/service-state.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
+import type { AlarmFacts } from '../../core/reporting/alarm.js';
 import type { NodeStatus } from '../../core/status.js';
 import { locationText } from '../text/fault-text.js';
 import { absentFarNode } from './cable-ends.js';
@@ -85,6 +86,13 @@ export function isCutOff(status: NodeStatus): boolean {
   return status.nets.length > 0 && networksDown(status).length === status.nets.length;
 }
 
+/** Returns the networks on which this node's own firewall refuses the heartbeats to the peer. */
+export function networksRefusedTo({ alarms }: NodeStatus, peer: string): string[] {
+  const alarm = alarms.find(({ what }) => what === 'heartbeats-refused');
+  const paths = (alarm?.details as AlarmFacts['heartbeats-refused'] | undefined)?.paths ?? [];
+  return paths.filter(({ node }) => node === peer).map(({ net }) => net);
+}
+
 /** Returns what can make a running peer seem offline. */
 export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
   if (isCutOff(status)) return [`nics ${status.node}`];
@@ -94,6 +102,7 @@ export function causesOfSilence(status: NodeStatus, peer: string): Topic[] {
 
 export function causesOfPathFailure(status: NodeStatus, peer: string, net: string): Topic[] {
   if (networksDown(status).includes(net)) return [`cable ${net}`, `nics ${status.node}`, `node ${peer}`];
+  if (networksRefusedTo(status, peer).includes(net)) return ['alarm heartbeats-refused'];
   // Heartbeats do not say to which network a peer's interface belongs, but nodes normally use the same names.
   const theirs = Object.entries(status.peers.find(({ node }) => node === peer)?.nicHealth ?? {});
   const isElsewhere = (nic: string): boolean => status.nics.some((own) => own.name === nic && own.net !== net);
@@ -120,6 +129,8 @@ function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: A
       return down.some((net) => !status.paths.some((it) => it.net === net && it.kind === 'private')) ? ownNics : [];
     case 'node-lost':
       return causesOfSilence(status, subject);
+    case 'heartbeats-blocked':
+      return networksRefusedTo(status, peer).length > 0 ? ['alarm heartbeats-refused'] : [];
     case 'link-degraded':
       return lossFaultOf(status, `${status.node}/${subject}`)?.kind === 'switch' ? ['alarm path-degraded'] : [];
     case 'path-degraded': {

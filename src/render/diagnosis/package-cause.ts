@@ -84,9 +84,12 @@ function explainByAlarm(
   kind: PackageNotUpReason | null,
 ): PackageCause | undefined {
   const rank = ({ what }: Alarm): number => (kind && catalogEntry(what).rootCause?.[kind]) ?? 0;
-  // An alarm that shows that a silent node is running applies only to the package's own node.
-  const applies = ({ about }: Alarm): boolean =>
-    (kind !== 'node' && kind !== 'maintenance') || about.node === service.node;
+  const applies = ({ what, about, details, report }: PackageContext['alarms'][number]): boolean => {
+    if (what === 'processes-hidden')
+      return report.node === service.node && (details!['packages'] as string[]).includes(pkg.name);
+    // An alarm that shows that a silent node is running applies only to the package's own node.
+    return (kind !== 'node' && kind !== 'maintenance') || about.node === service.node;
+  };
   const [alarm] = alarms.filter((it) => rank(it) > 0 && applies(it)).sort((a, b) => rank(a) - rank(b));
   if (alarm === undefined) return undefined;
   const statesVerdict = kind !== 'node' && kind !== 'quorum';

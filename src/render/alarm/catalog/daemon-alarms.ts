@@ -1,5 +1,6 @@
 /** The catalog entries of the alarms about batond and its auxiliary processes. */
-import type { AlarmEntries } from '../entry.js';
+import { describeProcessHiding } from '../../wording/process-hiding.js';
+import { advised, type AlarmEntries } from '../entry.js';
 
 export const DAEMON_ALARMS = {
   'port-taken': {
@@ -16,6 +17,32 @@ export const DAEMON_ALARMS = {
       error === undefined
         ? `UDP port ${port} is in use by another program`
         : { text: `${error}; ${fix}`, statement: error },
+  },
+  'heartbeats-refused': {
+    title: 'Outgoing heartbeats refused',
+    news: ['The firewall of {node} refuses outgoing heartbeats', 'The firewall of {node} no longer refuses heartbeats'],
+    meaning: "This node's firewall has refused every heartbeat to an address for 3 s.",
+    effect: 'Without another heartbeat path, the nodes cannot form a cluster.',
+    action: "Allow the outgoing UDP port in this node's firewall.",
+    page: 'docs/configuring/host-network.md',
+    text: ({ port, paths }) =>
+      advised(
+        `the local firewall refuses outgoing heartbeats to UDP port ${port} of ${paths.map(({ node, address }) => `${node} (${address})`).join(', ')}`,
+        `With ufw, run "ufw allow out ${port}/udp". With nftables, add "udp dport ${port} accept" to the output chain`,
+      ),
+  },
+  'processes-hidden': {
+    title: 'Processes hidden from batond',
+    news: ['batond on {node} cannot see other processes', 'hidepid no longer affects the checks on {node}'],
+    meaning: 'The mount option `hidepid` of `/proc` makes the `process` checks of this node fail.',
+    effect: 'A running service counts as failed, and a real failure goes unnoticed.',
+    action: 'Exempt batond from `hidepid` as the alarm describes, or use another kind of check.',
+    page: 'docs/operating/security.md',
+    rootCause: { check: 1 },
+    text: (facts) => {
+      const { text, fix } = describeProcessHiding(facts);
+      return advised(text, `To correct this, ${fix}`);
+    },
   },
   'probe-port': {
     title: 'Probe port unavailable',

@@ -221,7 +221,8 @@ export const PACKAGE_ALARMS = {
     meaning:
       'A script, systemd unit, OCF agent, user or mount point that the package needs is missing on one of its nodes, or differs between nodes. Each node checks this every 30 s.',
     effect: 'Clients are not affected now, but a failover to that node may fail.',
-    action: 'Install or copy what the alarm names. To compare all nodes, run `baton check --cluster`.',
+    action:
+      'Install or copy what the alarm names. If it exists, `baton check --host` on that node says why it is unusable. To compare all nodes, run `baton check --cluster`.',
     page: 'docs/configuring/services.md',
     isAboutPackage: true,
     text: ({ package: name, reasons }, { cluster }) =>
