@@ -7,6 +7,7 @@ import { QUICK_START_STEPS } from './quick-start.js';
 import { RPM_STEPS } from './rpm-life-cycle.js';
 import { SAMPLE_STEPS } from './samples.js';
 import { TIE_BREAKER_STEPS } from './tie-breaker.js';
+import { HARDENED_STEPS } from './hardened.js';
 
 /** The interfaces of the servers, for the parts that need others than the usual two. */
 export const PART_NICS: Record<string, readonly string[]> = { guide: GUIDE_NICS };
@@ -20,4 +21,5 @@ export const DEB_PARTS: Record<string, Record<string, DebTestStep>> = {
   ansible: ANSIBLE_STEPS,
   'tie-breaker': TIE_BREAKER_STEPS,
   samples: SAMPLE_STEPS,
+  hardened: HARDENED_STEPS,
 };

@@ -17,7 +17,13 @@ test('the default selection runs each release file once, except the repeats on e
   expect([...files.filter(isRequired), ...emulated].sort()).toEqual(testFiles().filter(isRequired));
   expect(filesOf(all)).toEqual(expect.arrayContaining(emulated));
   const programs = selected.filter(({ tests }) => tests === undefined);
-  expect(programs.map(({ name }) => name)).toEqual(['seeds/1', 'histories', 'debian-12/life-cycle', 'soak']);
+  expect(programs.map(({ name }) => name)).toEqual([
+    'seeds/1',
+    'histories',
+    'debian-12/life-cycle',
+    'debian-12/hardened',
+    'soak',
+  ]);
 });
 
 test('only kernel files of CI are repeated on Node 20, including the one that needs it', () => {
