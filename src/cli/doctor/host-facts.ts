@@ -220,7 +220,8 @@ async function findNicReferences(nics: readonly string[]): Promise<HostFacts['na
   };
   seek('rule', rules4, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
   seek('rule', rules6, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
-  seek('nexthop', nexthops, (nic) => [` dev ${nic} `]);
+  // An interface failover copies the advertised routes, so their nexthop objects need no equivalent on the standby.
+  seek('nexthop', nexthops?.replace(/^.* proto ra\b.*$/gm, '') ?? null, (nic) => [` dev ${nic} `]);
   seek('firewall', firewall, (nic) => [`"${nic}"`]);
   seek('socket', sockets, (nic) => [`%${nic}:`]);
   return found;
