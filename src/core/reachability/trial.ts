@@ -7,9 +7,9 @@ import { nextHold } from '../base/avoidance.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { clusterState, placementReasons } from '../membership/member.js';
-import { causeTraits } from '../reporting/placement-causes.js';
+import { necessityOfMove, whatStillAnswers } from './move-necessity.js';
 import type { PortState } from './port-state.js';
-import { COMPARISON_MS, type PackageReachability, type ReachabilityContext, type Trial } from './state.js';
+import { COMPARISON_MS, type PackageReachability, type ReachabilityContext } from './state.js';
 
 /** The avoidance of a node doubles up to this many `movesWindow`s, because each move to it interrupts the service. */
 const LONGEST_WINDOWS = 128;
@@ -18,18 +18,13 @@ export function avoidNode(known: PackageReachability, { movesWindowMs }: Package
   known.holds[node] = nextHold(known.holds[node], now, movesWindowMs, LONGEST_WINDOWS * movesWindowMs);
 }
 
-function whatAnswers({ facts, finding }: PackageReachability): Trial['answered'] {
-  if (facts.isAnswering) return 'other-ports';
-  return finding.state === 'partial' ? 'other-addresses' : 'nothing';
-}
-
 /** It must be called after `trackActivePlacement`, and before the facts of the round replace those of the old node. */
 export function trackTrial({ state, membership, now }: ReachabilityContext, pkg: Package): void {
   const known = state.packages[pkg.name]!;
   const { trial, facts, active, changedAt } = known;
   const document = clusterState(membership);
   const node = document?.placements[pkg.name]?.node ?? null;
-  if (facts.failingOn !== null) trial.answered = whatAnswers(known);
+  if (facts.failingOn !== null) trial.answered = whatStillAnswers(known);
   if (active !== null && now - changedAt >= COMPARISON_MS) trial.from = null;
   if (document === null || node === trial.placedOn) return;
   const left = trial.placedOn;
@@ -39,11 +34,7 @@ export function trackTrial({ state, membership, now }: ReachabilityContext, pkg:
     trial.undoneOn = left;
   }
   const wasFailing = left !== null && facts.failedOn.at(-1) === left;
-  const { optional } = causeTraits(cause);
-  const isOptional =
-    optional === 'always'
-      ? !wasFailing || trial.answered !== 'nothing'
-      : optional === 'if-answering' && wasFailing && trial.answered === 'other-ports';
+  const isOptional = necessityOfMove(cause, wasFailing ? trial.answered : 'everything') === 'optional';
   trial.from = isOptional && from === left ? left : null;
   trial.placedOn = node;
   if (trial.from === null) return;

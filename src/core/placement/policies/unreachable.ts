@@ -3,6 +3,7 @@ import { causeTraits } from '../../reporting/placement-causes.js';
 import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import { placementReasons } from '../../membership/member.js';
+import { necessityOfMove, whatStillAnswers } from '../../reachability/move-necessity.js';
 import type { Reason } from '../../reporting/reason.js';
 import { findBlocker } from '../candidates/eligibility.js';
 import { dependencyGroup, mayMoveAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
@@ -144,8 +145,9 @@ function inputsForUndo(inputs: PackagePlacementInputs, { name }: Package): Packa
 
 /** Returns whether some clients are answered, and the fault is one for which only an optional move is made. */
 function needsOptionalMove(snapshot: ClusterSnapshot, pkg: Package, node: string): boolean {
-  const { facts, finding } = snapshot.reachability?.[pkg.name] ?? {};
-  return facts?.isAnswering === true || (finding?.state === 'partial' && lacksIpv6Address(snapshot, pkg, node));
+  const known = snapshot.reachability?.[pkg.name];
+  const cause = lacksIpv6Address(snapshot, pkg, node) ? 'address-refused' : 'probe-failed';
+  return known !== undefined && necessityOfMove(cause, whatStillAnswers(known)) === 'optional';
 }
 
 /** Returns null unless the package, or one that depends on it, is unreachable on `node` and should move now. */
