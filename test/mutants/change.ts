@@ -116,9 +116,9 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/activation.ts',
-        find: '  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnTrial);',
+        find: '  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnProbation);',
         replace:
-          '  const own = membership.clusterState(context.membership)?.file;\n  if (order > 0) recordCommittedRevision(context, own?.id === report.revision.id ? own : report.revision, report.isOnTrial);',
+          '  const own = membership.clusterState(context.membership)?.file;\n  if (order > 0) recordCommittedRevision(context, own?.id === report.revision.id ? own : report.revision, report.isOnProbation);',
       },
     ],
     caughtBy: ['S16', 'S1'],

@@ -96,7 +96,7 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/quality/lossy-nets.ts',
-        find: 'const isLossy = avoided.length === usable.length;',
+        find: 'const isLossy = nics.every((nic) => ongoingAvoidance(nic) !== null);',
         replace: 'const isLossy = false;',
       },
     ],

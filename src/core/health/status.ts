@@ -1,7 +1,7 @@
 /** Builds the health stage's part of the node status. */
 import { findRenamedNic } from './interfaces/renamed-nics.js';
 import { bondStatus } from './bonds/bond.js';
-import { failbackHeldUntil } from './interfaces/verdict.js';
+import { failbackHeldUntil, isAvoidedForLoss } from './interfaces/verdict.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
@@ -138,7 +138,7 @@ function nicAvoidances({ env, now }: HealthContextWithoutActions, { nic, verdict
   const where = { node: env.self.name, nic };
   const { flap, loss } = verdict;
   const flapping = heldNic('flapping', where, flap, now);
-  if (loss?.state === 'lossy') return [...flapping, { cause: 'nic-lossy', ...where, ends: 'recovery' }];
+  if (isAvoidedForLoss(loss)) return [...flapping, { cause: 'nic-lossy', ...where, ends: 'recovery' }];
   return [...flapping, ...heldNic('nic-recently-lossy', where, loss?.hold, now)];
 }
 

@@ -68,7 +68,7 @@ export function trackExclusion(context: ReachabilityContext, probed: ProbedPacka
   }
   const isShutOut = ({ node }: Observation): boolean =>
     observers[node]?.passes === false && connectedAt > observers[node].at + READING_LAG_MS;
-  // If the failure has moved the package, its witness is now the active node, and the same rule may exclude the others.
+  // If the failure has moved the package, the observer that confirmed it is now the active node, and the same rule may exclude the others.
   const endsFailure =
     now - connectedAt < READING_LAG_MS && state.packages[probed.pkg.name]!.clients.failedPorts.includes(portKey(port));
   if (seen.some(({ result }) => result === 'passes')) port.excludesObservers = false;

@@ -183,8 +183,8 @@ function judgeStarved(
 ): Judgment {
   const { counts, expected } = port;
   const observed = observersResult(context, probed, port);
-  const hasWitness = port.hasBaseline && !port.excludesObservers;
-  const isConfirmed = observed === 'fails' && (hasWitness || isPingFailing);
+  const hasTrustedObserver = port.hasBaseline && !port.excludesObservers;
+  const isConfirmed = observed === 'fails' && (hasTrustedObserver || isPingFailing);
   if (observed !== 'passes' && !lacksListener(port) && failsTrial(context, probed, port))
     return { verdict: 'failing', fault: counts.unreplied === null ? 'replies-lost' : 'no-reply' };
   if (!isLasting(counts.unreplied)) {

@@ -39,8 +39,8 @@ function noCoordinatorLimitMs({ cluster }: NodeEnvironment): Ms {
   return Math.max(5000, 2 * nodeTimeoutMs);
 }
 
-export function recordCommittedRevision(context: ReconfigContext, revision: Revision, isOnTrial: boolean): void {
-  context.state.known = { revision, isOnTrial, at: context.now };
+export function recordCommittedRevision(context: ReconfigContext, revision: Revision, isOnProbation: boolean): void {
+  context.state.known = { revision, isOnProbation, at: context.now };
 }
 
 /** Handles a peer's revision report. Returns whether it contained new information. */
@@ -55,8 +55,8 @@ export function handleRevisionReport(context: ReconfigContext, node: string, rep
   const hasTaken = report.runs && (before?.runs !== true || compareRevisions(report.revision, before.revision) > 0);
   if (hasTaken && runsRevision(state.file, report.revision))
     membership.resendClusterStateToNode(context.membership, context.now, node);
-  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnTrial);
-  else if (order === 0 && report.runs && !report.isOnTrial) state.known!.isOnTrial = false;
+  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnProbation);
+  else if (order === 0 && report.runs && !report.isOnProbation) state.known!.isOnProbation = false;
   return order > 0 || !isDeepEqual(before, report);
 }
 
@@ -80,11 +80,11 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
     membershipState.kind === 'off' ||
     (isInformed && compareRevisions(applied, known.revision) === 0 && !document.file?.trial)
   )
-    known.isOnTrial = false;
+    known.isOnProbation = false;
   if (hasQuorumForConfig) state.ledAt = now;
   if (isBehind(context)) return activateKnownRevision(context, known);
   if (file.fallback === undefined || file.leftWith !== undefined) return false;
-  if (known.isOnTrial) return rollBackIfNoCoordinator(context, file.fallback);
+  if (known.isOnProbation) return rollBackIfNoCoordinator(context, file.fallback);
   saveRunningConfig(context, { id: file.id, revision: file.revision, ...(file.origin && { origin: file.origin }) });
   logEvent(context, { event: 'file', to: 'kept', cause: 'trial-passed', evidence: { number: known.revision.number } });
   return false;
@@ -95,15 +95,15 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
  * revision. A node that rolled back on its own must catch up if the revision passed probation without it.
  */
 function isBehind({ state: { known, file } }: ReconfigContext): boolean {
-  const { revision, isOnTrial, isWanted } = known!;
+  const { revision, isOnProbation, isWanted } = known!;
   if (compareRevisions(revision, file.leftWith) === 0) return false;
   if (compareRevisions(revision, file.revision) > 0) return true;
-  return file.departs !== undefined && (isWanted === true || (file.departs === 'went-back' && !isOnTrial));
+  return file.departs !== undefined && (isWanted === true || (file.departs === 'went-back' && !isOnProbation));
 }
 
 function activateKnownRevision(
   context: ReconfigContext,
-  { revision, isOnTrial, at }: NonNullable<ReconfigContext['state']['known']>,
+  { revision, isOnProbation, at }: NonNullable<ReconfigContext['state']['known']>,
 ): boolean {
   const { env, state, now, membership: membershipState } = context;
   const { id, number } = revision;
@@ -136,7 +136,7 @@ function activateKnownRevision(
   else if (!change.restarts || now >= at + 2 * env.cluster.timing.heartbeatMs)
     requestActivation(
       context,
-      { id, revision, ...revisionOrigin(context, revision), ...(isOnTrial && { fallback: state.file.id }) },
+      { id, revision, ...revisionOrigin(context, revision), ...(isOnProbation && { fallback: state.file.id }) },
       change,
     );
   return true;
@@ -201,7 +201,7 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   const runsKnownRevision = runsRevision(file, known.revision);
   const isClear =
     runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));
-  const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnTrial: known.isOnTrial };
+  const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnProbation: known.isOnProbation };
   if (!isDeepEqual(state.word, report)) {
     state.word = report;
     setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));

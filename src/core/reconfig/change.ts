@@ -39,10 +39,10 @@ export type { ReconfigState, ReconfigContext } from './state.js';
 
 export function initialState(file: RunningConfig, now: Ms): ReconfigState {
   const revision = file.leftWith ?? file.revision;
-  const isOnTrial = file.fallback !== undefined || file.departs === 'went-back';
+  const isOnProbation = file.fallback !== undefined || file.departs === 'went-back';
   return {
     file,
-    known: revision && { revision, isOnTrial, at: now },
+    known: revision && { revision, isOnProbation, at: now },
     word: null,
     words: {},
     texts: {},
@@ -206,8 +206,8 @@ export function status(
   const { before, trial } = applied ?? {};
   const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
   const isFinished = before === undefined && !isSwitchingToQuorum(env, membership.clusterState(membershipState));
-  const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
-  const isOnTrial = file.fallback !== undefined && file.leftWith === undefined;
+  const onProbation = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
+  const isOnProbation = file.fallback !== undefined && file.leftWith === undefined;
   const missing = suspendedRevision(env, membershipState);
   return {
     ...report,
@@ -217,8 +217,16 @@ export function status(
       ...(file.departs && { departs: file.departs }),
       ...file.origin,
       ...(missing && { missing }),
-      state: missing ? 'outdated' : isBehind ? 'changing' : isOnTrial ? onTrial : isFinished ? 'settled' : 'changing',
-      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(env)) }),
+      state: missing
+        ? 'outdated'
+        : isBehind
+          ? 'changing'
+          : isOnProbation
+            ? onProbation
+            : isFinished
+              ? 'settled'
+              : 'changing',
+      ...(isOnProbation && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(env)) }),
     },
   };
 }

@@ -39,7 +39,7 @@ export function loadConfigText(
 }
 
 function readAction({ state }: ReconfigContext, id: ConfigTextId): Action & { kind: 'read-file' } {
-  return { kind: 'read-file', id, ...(state.commandTrial === id && { triesCommands: true }) };
+  return { kind: 'read-file', id, ...(state.commandTest === id && { triesCommands: true }) };
 }
 
 function fetch(

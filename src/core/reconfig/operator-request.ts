@@ -38,7 +38,7 @@ export function beginConfigRequest(context: ReconfigContext, operator: number, r
   const isPlan = request.ask === 'file-plan';
   if (request.ask === 'file-apply' && request.id === state.known?.revision.id) state.known.isWanted = true;
   const survey = request.ask === 'file-keep' ? null : beginValidation(context, request.id, isPlan);
-  if (isPlan) state.commandTrial = request.triesCommands && request.id;
+  if (isPlan) state.commandTest = request.triesCommands && request.id;
   if (isPlan && request.triesCommands) survey!.triesCommands = true;
   const base = revisionNumber(state.known?.revision);
   const until = now + coordinatorTimeoutMs(context);
@@ -164,7 +164,7 @@ function answerFromKnownRevision(
         code: 'wrong-state',
         text: `revision ${base} has already been rolled back or replaced. Revision ${number} is active`,
       };
-    return known?.isOnTrial
+    return known?.isOnProbation
       ? null
       : { ok: true, text: `revision ${number} is confirmed and will not roll back`, data: { number } };
   }

@@ -123,7 +123,7 @@ export interface ReconfigState {
    * The newest revision that is known to be committed. `isWanted` means that an operator has asked for it to replace a
    * manually edited file.
    */
-  known: { revision: Revision; isOnTrial: boolean; at: Ms; isWanted?: true } | null;
+  known: { revision: Revision; isOnProbation: boolean; at: Ms; isWanted?: true } | null;
   /** The revision report that this node last sent. It is null before the first one. */
   word: RevisionReport | null;
   /** The latest revision report from each peer. */
@@ -132,7 +132,7 @@ export interface ReconfigState {
   /** The latest validation request from each peer. `isOwed` means that this node has not sent its result yet. */
   checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms; forRestart?: true }>;
   /** The text whose `command` checks the driver may run when it reads it, because an operator is applying it. */
-  commandTrial?: ConfigTextId | undefined;
+  commandTest?: ConfigTextId | undefined;
   pendingRequests: PendingConfigRequest[];
   tokens: number;
   watch: RevisionProbationState | null;

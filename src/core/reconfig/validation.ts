@@ -147,7 +147,7 @@ export function handleValidationRequest(
 ): void {
   const { state, now } = context;
   if (state.checks[node]?.token !== token && (afresh || !isCachedAsValid(context, id))) evictConfigText(context, id);
-  if (afresh) state.commandTrial = triesCommands === true ? id : undefined;
+  if (afresh) state.commandTest = triesCommands === true ? id : undefined;
   state.checks[node] = {
     token,
     id,

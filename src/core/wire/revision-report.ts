@@ -11,7 +11,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
 const LENGTH = 33;
 const RUNS = 1;
 const IS_CLEAR = 2;
-const IS_ON_TRIAL = 4;
+const IS_ON_PROBATION = 4;
 
 export interface RevisionReport {
   revision: Revision;
@@ -26,16 +26,16 @@ export interface RevisionReport {
    * Whether the revision is still on probation (it is rolled back if it breaks the cluster), as far as the sender
    * knows.
    */
-  isOnTrial: boolean;
+  isOnProbation: boolean;
 }
 
-export function encodeRevisionReport({ revision, runs, isClear, isOnTrial }: RevisionReport): HeartbeatPart {
+export function encodeRevisionReport({ revision, runs, isClear, isOnProbation }: RevisionReport): HeartbeatPart {
   const bytes = new Uint8Array(LENGTH);
   let at = putNumber(bytes, 0, revision.number, 4);
   at = putNumber(bytes, at, revision.since.term + 1, 6);
   at = putNumber(bytes, at, revision.since.revision, 6);
   at = putHex(bytes, at, revision.id, 16);
-  bytes[at] = (runs ? RUNS : 0) | (isClear ? IS_CLEAR : 0) | (isOnTrial ? IS_ON_TRIAL : 0);
+  bytes[at] = (runs ? RUNS : 0) | (isClear ? IS_CLEAR : 0) | (isOnProbation ? IS_ON_PROBATION : 0);
   return { kind: PART_KIND.revision, bytes };
 }
 
@@ -51,6 +51,6 @@ export function decodeRevisionReport({ bytes }: HeartbeatPart): RevisionReport |
     revision: { number: numberAt(bytes, 0, 4), since, id: hexAt(bytes, 16, 16) },
     runs: (flags & RUNS) !== 0,
     isClear: (flags & IS_CLEAR) !== 0,
-    isOnTrial: (flags & IS_ON_TRIAL) !== 0,
+    isOnProbation: (flags & IS_ON_PROBATION) !== 0,
   };
 }

@@ -20,6 +20,7 @@ import type { SysctlChange } from '../../core/takeover/host/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
 import { copyFactsFromAlarms } from './facts-in-alarms.js';
 import { convertFlatNets } from './flat-nets.js';
+import { convertFlatQuality, type FlatNicQuality } from './flat-quality.js';
 import { convertFlatTargets } from './flat-targets.js';
 import { upgradeAlarm } from '../../client/released-status.js';
 
@@ -33,7 +34,9 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   convertHolds(state, options);
   convertFlatNets(state);
   convertFlatTargets(state);
+  convertFlatQuality(state);
   renameFieldsOf080(state);
+  renameFieldsOf090(state);
   fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
   for (const known of Object.values(state.reachability.packages)) {
     known.facts = { ...NO_FACTS, ...known.facts };
@@ -120,6 +123,19 @@ function isRecord(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
 }
 
+/** Renames the fields and states that versions up to 0.9.0 all called a trial. */
+function renameFieldsOf090({ health, change }: NodeState): void {
+  for (const { bond, targets } of Object.values(health.nics)) {
+    move(bond ?? {}, 'trial', 'attempt');
+    move(bond ?? {}, 'failedTrial', 'failedAttempt');
+    for (const { pings } of Object.values(targets)) if ('owed' in pings.trust) pings.trust.is = 'distrusted';
+  }
+  if (change === undefined) return;
+  move(change, 'commandTrial', 'commandTest');
+  for (const report of [change.known, change.word, ...Object.values(change.words ?? {})])
+    move(report ?? {}, 'isOnTrial', 'isOnProbation');
+}
+
 /** Renames the fields that versions up to 0.8.0 recorded under other names. */
 function renameFieldsOf080({ membership, takeover }: NodeState): void {
   for (const peer of Object.values(membership.peers)) move(peer, 'standing', 'header');
@@ -178,7 +194,8 @@ function convertHolds({ health, reachability, packages, takeover, jobs }: NodeSt
     const firstMs = bridgedNetConfig({ cluster }, net).flapWindowMs * FIRST_HOLD_FRACTION;
     verdict.flap = { until, times: countHolds(take(health.nics[nic]!, 'flapHoldMs')!, firstMs) };
   }
-  for (const [nic, quality] of Object.values(health.quality?.nets ?? {}).flatMap(({ nics }) => Object.entries(nics))) {
+  const qualities = Object.values(health.quality?.nets ?? {}).flatMap(({ nics }) => Object.entries<object>(nics));
+  for (const [nic, quality] of qualities as [string, FlatNicQuality][]) {
     const until = take(quality, 'heldUntil');
     if (until === undefined) continue;
     quality.hold = { until, times: countHolds(take(quality, 'holdMs')!, FIRST_HOLD_MS) };

@@ -18,7 +18,7 @@ function convertTarget(old: Fields): PingTargetTracker {
   contact.phase = old['isDormant'] ? 'dormant' : old['isOutdated'] ? 'outdated' : 'current';
   copy(pings, old, 'restUntil=pingsRestUntil', 'isPending=isPingPending', 'isResolved', 'resolvingSince');
   pings.trust = old['pingsOwed']
-    ? { is: 'on-trial', owed: Number(old['pingsOwed']) }
+    ? { is: 'distrusted', owed: Number(old['pingsOwed']) }
     : { is: old['shunsEchoes'] ? 'doubted' : 'trusted', ignored: Number(old['ignoredPings'] ?? 0) };
   copy(probes, old, 'answersUnowned');
   if (old['requestedAt'] !== undefined) probes.last = copy({ at: Number(old['requestedAt']) }, old, 'sender');

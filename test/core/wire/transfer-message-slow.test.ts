@@ -19,7 +19,7 @@ test('a configuration revision status is encoded to the expected bytes, and extr
     revision: { number: 14, since: { term: 2, revision: 258 }, id: ID },
     runs: true,
     isClear: false,
-    isOnTrial: true,
+    isOnProbation: true,
   };
   const part = encodeRevisionReport(word);
   expect([part.kind, hex(part)]).toEqual([26, `0000000e000000000003000000000102${ID}05`]);

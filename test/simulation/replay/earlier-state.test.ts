@@ -1,6 +1,6 @@
 /**
  * Tests recordings of earlier versions that begin in the middle of a run. Those of 0.1.0 begin while a kernel request is
- * unanswered, and those of 0.8.0 while the snapshot has a field or an alarm that must be migrated.
+ * unanswered, and those of later versions while the snapshot has a field or an alarm that must be migrated.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -122,7 +122,7 @@ it('the recorded times of avoided nodes and NICs become holds', async () => {
     flap: { until: 11, times: 3 },
     loss: { state: 'held', hold },
   });
-  expect(state.health.quality!.nets[nic.net]!.nics[name]).toEqual({ avoided: null, hold });
+  expect(state.health.quality!.nets[nic.net]!.nics[name]!.avoidance).toEqual({ is: 'recovered', hold });
   expect(state.packages.failed).toEqual({ 'web@beta': { until: 13, times: 1 } });
   expect(state.jobs['web']!.ban).toEqual({ until: 14, times: 1 });
   expect(state.reachability.packages['web']!.holds).toEqual({ beta: { until: 15, times: 2 } });
@@ -148,6 +148,21 @@ it.each<[string, (state: NodeState) => unknown, unknown]>([
   expect(JSON.stringify(state)).not.toMatch(/"(?:standing|portfolio|given)":/);
   const { recordings, violation } = await replayRecordings([path]);
   expect(recordings[0]!.inputs).toBeGreaterThan(20);
+  expect([recordings[0]!.differs, violation]).toEqual([undefined, undefined]);
+});
+
+it.each([
+  ['lossy', '"avoidance":{"is":"leaving"'],
+  ['standby-test', '"state":"standby-test"'],
+  ['steering', '"attempt":{'],
+  ['probation', '"isOnProbation":true'],
+])('the 0.9.0 recording "%s" is migrated, and replays without a difference', async (name, migrated) => {
+  const path = unpacked(name, '0.9.0');
+  const state = JSON.stringify(new RecordingPlayer(await openRecording(path)).machine.state);
+  expect(state).toContain(migrated);
+  expect(state).not.toMatch(/isTrial|isOnTrial|isMtuFault/);
+  const { recordings, timeline, violation } = await replayRecordings([path]);
+  expect(timeline).not.toEqual([]);
   expect([recordings[0]!.differs, violation]).toEqual([undefined, undefined]);
 });
 

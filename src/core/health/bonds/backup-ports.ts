@@ -93,8 +93,8 @@ export function judgeActiveAndBackupPorts(context: HealthContext, net: NetState,
   for (const port of portsInRole(nic.bond, 'backup')) {
     if (context.now - port.roleSince < portWindowMs(context)) continue;
     // A port that hears only peers falls silent with them too.
-    const hasWitness = !nic.bond.hearsOnlyPeers?.[port.name] || hearsPeer(context, net, nic);
-    if (hasWitness && !isConnected(context, net, port)) receptionOf(port).hasBeenSilent = true;
+    const hasSender = !nic.bond.hearsOnlyPeers?.[port.name] || hearsPeer(context, net, nic);
+    if (hasSender && !isConnected(context, net, port)) receptionOf(port).hasBeenSilent = true;
     applyPortFinding(context, nic, port, judgeBackupPort(context, net, nic, port), settleMs);
   }
 }

@@ -77,13 +77,13 @@ export interface MemberPingsState {
 }
 
 /** `split`: the ports began to disagree when the target fell silent. `answers-elsewhere`: the target is known to work. */
-export type TrialGrounds = 'split' | 'answers-elsewhere';
+export type SteeringGrounds = 'split' | 'answers-elsewhere';
 
-export interface PortTrial {
+export interface SteeringAttempt {
   from: string;
   to: string;
   startedAt: Ms;
-  grounds: TrialGrounds;
+  grounds: SteeringGrounds;
 }
 
 export interface BondState {
@@ -99,9 +99,9 @@ export interface BondState {
   /** The tests of an LACP bond (`member-polls.ts`, `member-pings.ts`). */
   polls?: MemberPollsState;
   pings?: MemberPingsState;
-  /** The running trial of a backup port, and the last one that did not help (`steering.ts`). */
-  trial?: PortTrial;
-  failedTrial?: PortTrial & { hold: Hold };
+  /** The running attempt to steer to a backup port, and the last one that did not help (`steering.ts`). */
+  attempt?: SteeringAttempt;
+  failedAttempt?: SteeringAttempt & { hold: Hold };
 }
 
 export function findPort({ ports }: BondState, name: string): PortState | undefined {

@@ -89,11 +89,11 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): N
     const reachability = summarizeReachability(evidence);
     const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
     const isFailing = FAILURE_FINDINGS.includes(finding);
-    if (isBonded(nic) && steerBond(context, net, nic, { isFailing }) === 'on-trial') {
+    if (isBonded(nic) && steerBond(context, net, nic, { isFailing }) === 'steering') {
       isUnsettled = true;
       continue;
     }
-    // Silence alone never clears a verdict: the witnesses of a failure may have failed too.
+    // Silence alone never clears a verdict: the hosts that proved a failure may have failed too.
     if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic))
       continue;
     const result = applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs });

@@ -26,13 +26,16 @@ export interface NicHealthVerdict {
   rank: number;
   /** The hold on failback to this NIC because it is flapping. */
   flap?: Hold;
-  /**
-   * Set once the NIC has been left for its loss. Addresses do not fail back to it while it is `lossy`, nor during the
-   * hold that follows. `cleaner` lists the local NICs to which they should move now. With `isTrial`, nothing
-   * is known against this NIC, and the move is to show whether it is at fault.
-   */
-  loss?: { state: 'lossy'; cleaner: string[]; isTrial?: true } | { state: 'held'; hold: Hold };
+  loss?: LossVerdict;
 }
+
+/** It is set once a NIC has been left for its loss. Addresses fail back to the NIC only when its hold has ended. */
+export type LossVerdict =
+  /** `cleaner` lists the local NICs to which the addresses should move now. */
+  | { state: 'lossy'; cleaner: string[] }
+  /** Nothing is known against this NIC, and the move is to show whether it is at fault. */
+  | { state: 'standby-test'; to: string }
+  | { state: 'held'; hold: Hold };
 
 /** The receiving NIC's record of the poll frames from one sender. */
 export interface PollReceptionFromSender extends LossEstimate {

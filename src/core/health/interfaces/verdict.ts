@@ -5,7 +5,7 @@ import type { Net } from '../../../config/cluster.js';
 import type { HealthReason, NicHealth } from '../../status.js';
 import { recordDecision } from '../../reporting/journal.js';
 import { recordNicFailure } from './flap.js';
-import type { NicState, NicHealthVerdict } from './nic-state.js';
+import type { NicState, NicHealthVerdict, LossVerdict } from './nic-state.js';
 import { NEVER, type HealthContext } from '../state.js';
 
 const RANK_SUSPECT = 3;
@@ -59,9 +59,20 @@ export function setNicVerdict(
   return true;
 }
 
+/** Returns whether addresses should stay off the NIC, because it loses frames or another is being tested in its place. */
+export function isAvoidedForLoss(loss: LossVerdict | undefined): loss is Exclude<LossVerdict, { state: 'held' }> {
+  return loss !== undefined && loss.state !== 'held';
+}
+
+/** Returns the local NICs to which the addresses of a NIC with this verdict should move now. */
+export function replacementsFor(loss: LossVerdict | undefined): string[] {
+  if (loss?.state === 'standby-test') return [loss.to];
+  return loss?.state === 'lossy' ? loss.cleaner : [];
+}
+
 /** Returns the time from which addresses may fail back to the NIC, which is Infinity while it loses frames. */
 export function failbackHeldUntil({ flap, loss }: NicHealthVerdict): Ms {
-  return loss?.state === 'lossy' ? Infinity : Math.max(flap?.until ?? NEVER, loss?.hold.until ?? NEVER);
+  return isAvoidedForLoss(loss) ? Infinity : Math.max(flap?.until ?? NEVER, loss?.hold.until ?? NEVER);
 }
 
 const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {

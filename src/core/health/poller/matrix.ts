@@ -35,8 +35,8 @@ export interface ConnectivityMatrix {
   relation(receiver: NicKey, sender: NicKey): ReceptionState;
   /** Returns the NICs from which a known NIC receives frames. */
   heardOf(receiver: NicKey): NicKey[];
-  /** Returns whether the witness, which hears the sender, is known to have received a later frame from it than the local NIC. */
-  hasLaterFrame(witness: NicKey, sender: NicKey, local: NicKey): boolean;
+  /** Returns whether the other NIC, which hears the sender, is known to have received a later frame from it than the local NIC. */
+  hasLaterFrame(otherNic: NicKey, sender: NicKey, local: NicKey): boolean;
 }
 
 /** The evidence from which one matrix is built. */
@@ -73,7 +73,7 @@ export function buildConnectivityMatrix(
     known: [...Object.keys(localNics), ...reporting],
     relation: (receiver, sender) => judgeReception(context, receiver, sender),
     heardOf: (receiver) => sendersHeardBy(context, receiver),
-    hasLaterFrame: (witness, sender, local) => hasLaterFrame(context, witness, sender, local),
+    hasLaterFrame: (otherNic, sender, local) => hasLaterFrame(context, otherNic, sender, local),
   };
 }
 
@@ -159,12 +159,12 @@ function sendersHeardBy(context: MatrixContext, receiver: NicKey): NicKey[] {
   return Object.keys(everHeard).filter((sender) => judgeReception(context, receiver, sender) === 'hears');
 }
 
-function hasLaterFrame(context: MatrixContext, witness: NicKey, sender: NicKey, local: NicKey): boolean {
+function hasLaterFrame(context: MatrixContext, otherNic: NicKey, sender: NicKey, local: NicKey): boolean {
   const { net, fullMs, localNics } = context;
   // Another local NIC is judged as of now, so only a remote one can describe a time before the sender fell silent.
-  if (witness in localNics) return true;
+  if (otherNic in localNics) return true;
   if (wasNodeSilent(context, nodeOf(sender))) return false;
-  const heardThereAt = receptionTimesInReport(net.reports[witness]!)[sender]!.at;
+  const heardThereAt = receptionTimesInReport(net.reports[otherNic]!)[sender]!.at;
   const heardHereAt = localNics[local]!.hears[sender]?.at ?? NEVER;
   return heardThereAt > heardHereAt + fullMs / 2;
 }

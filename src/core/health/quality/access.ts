@@ -3,7 +3,7 @@ import type { Ms } from '../../input.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { NEVER, type HealthState } from '../state.js';
-import type { NetQuality, NicQuality, Pair, QualityState, Reception } from './state.js';
+import type { NetQuality, NicQuality, OngoingAvoidance, Pair, QualityState, Reception, LossFindings } from './state.js';
 
 export function qualityOf(state: HealthState): QualityState {
   return (state.quality ??= { nets: {}, testing: {}, takers: {}, unsteadyUntil: NEVER, lossyNets: {} });
@@ -32,14 +32,25 @@ export function nicQualityOf(net: NetQuality, nic: string): NicQuality {
   return (net.nics[nic] ??= {
     pairs: {},
     witness: [],
-    lossySince: {},
-    blame: {},
-    suspectedAt: {},
-    detour: null,
-    avoided: null,
-    isMtuFault: false,
-    hold: { until: NEVER, times: 0 },
+    findings: { lossySince: {}, blame: {}, suspectedAt: {}, detour: null },
+    avoidance: { is: 'clean', hold: { until: NEVER, times: 0 } },
+    steadiness: {},
   });
+}
+
+export function isBlamed({ blame }: LossFindings): boolean {
+  return blame.sends !== undefined || blame.receives !== undefined;
+}
+
+/** Returns null unless the NIC has a fault now. */
+export function ongoingAvoidance(nic: NicQuality | undefined): OngoingAvoidance | null {
+  const avoidance = nic?.avoidance;
+  return avoidance?.is === 'leaving' || avoidance?.is === 'following' ? avoidance : null;
+}
+
+/** Returns the NICs of any node to which this NIC's traffic should move. */
+export function cleanerNicsOf({ avoidance }: NicQuality): string[] {
+  return avoidance.is === 'leaving' ? avoidance.cleaner : [];
 }
 
 export function pairOf(nic: NicQuality, partner: string, now: Ms): Pair {

@@ -15,6 +15,7 @@ import type { NetQuality, NicQuality } from './state.js';
 import { isToTarget } from './suspects.js';
 import { buildPathTable } from './table.js';
 import type { AlarmFacts, LossOutcome } from '../../reporting/alarm.js';
+import { ongoingAvoidance } from './access.js';
 
 /**
  * The delays of the alarms, in samples. A move gets time to finish, so that the notification can report it, and a test
@@ -31,7 +32,7 @@ export function updateLossAlarms(context: HealthContext, net: NetState, quality:
     const key = `link-degraded ${name}`;
     if (fault?.kind !== 'interface') clearAlarm(context, key);
     else if (
-      now - quality.nics[name]!.avoided!.since >=
+      now - ongoingAvoidance(quality.nics[name])!.since >=
       DELAY_SAMPLES[hasAddresses(env, name) ? 'move' : 'moved'] * sampleMs
     ) {
       const port = describeSwitchPort(context, nic.key);
@@ -52,7 +53,7 @@ export function updateImpairmentAlarms(context: HealthContext, net: NetState, qu
     const delayMs = DELAY_SAMPLES[hasAddresses(env, name) ? 'move' : 'moved'] * paceOf(env.cluster).sampleMs;
     const key = `link-impaired ${name}`;
     if (impairment === null) clearAlarm(context, key);
-    else if (now - own.avoided!.since >= delayMs) {
+    else if (now - ongoingAvoidance(own)!.since >= delayMs) {
       const port = describeSwitchPort(context, nic.key);
       const outcome = findOutcome(context, net, nic, quality);
       raiseAlarm(context, key, 'link-impaired', { net: net.name, nic: name, impairment, port, outcome }, impairment);
@@ -118,7 +119,7 @@ function updateDegradedAlarm(
   const isCertain = fault.lossRatio >= 0.9 * limitsOf(env, net.name).lossRatio;
   const delayMs = DELAY_SAMPLES[fault.kind === 'path' ? 'path' : 'located'] * paceOf(env.cluster).sampleMs;
   if (!(key in state.alarms) && (!isCertain || now - quality.pathFaultSince < delayMs)) return;
-  const behind = net.nics.find((name) => quality.nics[name]?.detour);
+  const behind = net.nics.find((name) => quality.nics[name]?.findings.detour);
   const detour =
     behind === undefined ? null : { nic: behind, outcome: findOutcome(context, net, state.nics[behind]!, quality) };
   const hasTargets = bridgedNetConfig(env, net.name).targets.length > 0;
@@ -160,16 +161,17 @@ function findOutcome(
     return {
       kind: nic.role === 'primary' ? 'moved' : 'unused',
       active,
-      isActiveLossy: Boolean(quality.nics[active]?.avoided),
+      isActiveLossy: ongoingAvoidance(quality.nics[active]) !== null,
     };
   const { cluster, jobs, self } = env;
   const served = Object.keys(jobs).filter((name) => jobs[name]!.state !== 'halted');
   if (cluster.packages.length > 0 && served.length === 0) return { kind: 'no-package' };
-  const { follows, cleaner } = quality.nics[nic.nic]!.avoided!;
+  const avoidance = ongoingAvoidance(quality.nics[nic.nic])!;
   const config = bridgedNetConfig(env, net.name);
   if (config.heartbeat === 'private') return { kind: 'heartbeats-only' };
   if (config.quality?.reportOnly) return { kind: 'report-only' };
-  if (follows !== null) return { kind: 'followed', from: follows };
+  if (avoidance.is === 'following') return { kind: 'followed', from: avoidance.follows };
+  const { cleaner } = avoidance;
   const standby = net.nics.find((name) => cleaner.includes(nicKey(self.name, name)));
   if (standby !== undefined) return { kind: 'can-switch', to: standby };
   if (served.length === 0) return { kind: 'no-clean-standby' };

@@ -3,6 +3,7 @@ import type { NicState } from '../interfaces/nic-state.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthState } from '../state.js';
 import { impairmentOf } from './impairment.js';
+import { ongoingAvoidance, isBlamed } from './access.js';
 
 /** Returns the qualifier for a NIC that is up, if it is blamed for loss or impaired. */
 export function caveatForLoss(
@@ -11,8 +12,8 @@ export function caveatForLoss(
 ): 'lossy' | 'small-frames' | 'impaired' | undefined {
   const own = quality?.nets[net]?.nics[nic];
   if (own === undefined) return undefined;
-  if ((own.blame.sends ?? own.blame.receives) === undefined) return impairmentOf(own) ? 'impaired' : undefined;
-  return own.isMtuFault ? 'small-frames' : 'lossy';
+  if (!isBlamed(own.findings)) return impairmentOf(own) ? 'impaired' : undefined;
+  return ongoingAvoidance(own)?.fault === 'mtu' ? 'small-frames' : 'lossy';
 }
 
 /** Returns whether every dedicated heartbeat link from the peer loses frames. */

@@ -8,9 +8,10 @@ import { lossByBondMembers } from '../bonds/impairment.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { countDroppedInput, type HealthContextWithoutActions, type HealthState } from '../state.js';
-import { qualityOf } from './access.js';
+import { qualityOf, ongoingAvoidance, cleanerNicsOf } from './access.js';
 import { lossByFlapping } from './flapping.js';
 import type { LossyNet, NetQuality } from './state.js';
+import { isAvoidedForLoss } from '../interfaces/verdict.js';
 
 /** Returns null if the node has a clean NIC on that network, or nothing is known. */
 export function lossOnNet(env: NodeEnvironment, { quality }: HealthState, node: string, net: string): LossyNet | null {
@@ -36,13 +37,13 @@ function lossByProbes(
   const usable = net.nics.filter((name) => state.nics[name]!.verdict.health !== 'down');
   const isAvoided = (name: string): boolean => {
     const { loss } = state.nics[name]!.verdict;
-    return loss?.state === 'lossy' || isHeld(loss?.hold, now);
+    return isAvoidedForLoss(loss) || isHeld(loss?.hold, now);
   };
   if (usable.length === 0 || !usable.every(isAvoided)) return null;
-  const avoided = usable.flatMap((name) => quality.nics[name]!.avoided ?? []);
-  const isLossy = avoided.length === usable.length;
+  const nics = usable.map((name) => quality.nics[name]!);
+  const isLossy = nics.every((nic) => ongoingAvoidance(nic) !== null);
   const isCleaner = (node: string): boolean =>
-    node !== self && avoided.every(({ cleaner }) => cleaner.some((key) => key.startsWith(`${node}/`)));
+    node !== self && nics.every((nic) => cleanerNicsOf(nic).some((key) => key.startsWith(`${node}/`)));
   return { isLossy, cleaner: isLossy ? env.cluster.nodes.map(({ name }) => name).filter(isCleaner) : [] };
 }
 

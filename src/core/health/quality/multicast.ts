@@ -17,14 +17,14 @@ const RECENT_POLLS = 3;
 const PROOF_SAMPLES = 6;
 
 /** What another NIC has said about multicast. `exchangedAt` is the latest time at which unicast passed in both directions. */
-interface Witness extends MulticastView {
+interface Partner extends MulticastView {
   key: NicKey;
   at: Ms;
   exchangedAt: Ms;
 }
 
 interface Finding extends Pick<MulticastFault, 'direction' | 'isLocated'> {
-  witness: Witness;
+  partner: Partner;
 }
 
 function isRecent({ env, now }: HealthContextWithoutActions, at: Ms | undefined): boolean {
@@ -44,41 +44,41 @@ function lastMulticastAt({ hears }: NicState): Ms {
   return Object.values(hears).reduce((latest, { multicastAt = NEVER }) => Math.max(latest, multicastAt), NEVER);
 }
 
-function listWitnesses({ env, now }: HealthContextWithoutActions, { pairs }: NicQuality): Witness[] {
+function listPartners({ env, now }: HealthContextWithoutActions, { pairs }: NicQuality): Partner[] {
   const freshAfter = now - paceOf(env.cluster).outageMs;
-  const fresh = Object.entries(pairs).flatMap(([key, { multicast, reception }]): Witness | [] =>
+  const fresh = Object.entries(pairs).flatMap(([key, { multicast, reception }]): Partner | [] =>
     multicast && multicast.at > freshAfter ? { ...multicast, key, exchangedAt: reception?.echo ?? NEVER } : [],
   );
   return fresh.sort((a, b) => b.exchangedAt - a.exchangedAt);
 }
 
-function findReceiveFault(context: HealthContextWithoutActions, nic: NicState, all: Witness[]): Finding | null {
+function findReceiveFault(context: HealthContextWithoutActions, nic: NicState, all: Partner[]): Finding | null {
   const { env, state } = context;
   const heardAt = lastMulticastAt(nic);
   if (heardAt === NEVER || isRecent(context, heardAt)) return null;
-  const witnesses = all.filter(({ at }) => at > heardAt + RECENT_POLLS * env.cluster.timing.pollMs);
-  const isLocal = ({ key }: Witness): boolean => nodeOf(key) === env.self.name;
+  const partners = all.filter(({ at }) => at > heardAt + RECENT_POLLS * env.cluster.timing.pollMs);
+  const isLocal = ({ key }: Partner): boolean => nodeOf(key) === env.self.name;
   // A sibling that receives only this NIC has lost the same senders, and sends no multicast of its own.
-  const isShared = witnesses.some((it) => isLocal(it) && it.hearsYou && !it.hearsOthers);
-  const third = isShared ? undefined : witnesses.find(({ hearsOthers }) => hearsOthers);
-  if (third !== undefined) return { direction: 'receives', isLocated: true, witness: third };
+  const isShared = partners.some((it) => isLocal(it) && it.hearsYou && !it.hearsOthers);
+  const third = isShared ? undefined : partners.find(({ hearsOthers }) => hearsOthers);
+  if (third !== undefined) return { direction: 'receives', isLocated: true, partner: third };
   // Every node has a NIC that polls. If its node has blamed it, there is nothing left to report here.
   const rows = state.quality?.nets[nic.net]?.rows;
-  const sender = witnesses.find((it) => !isLocal(it) && state.senders[it.key]?.poller && !rows?.[it.key]?.isAvoided);
-  return sender === undefined ? null : { direction: 'receives', isLocated: false, witness: sender };
+  const sender = partners.find((it) => !isLocal(it) && state.senders[it.key]?.poller && !rows?.[it.key]?.isAvoided);
+  return sender === undefined ? null : { direction: 'receives', isLocated: false, partner: sender };
 }
 
 function findSendFault(
   context: HealthContextWithoutActions,
   net: NetState,
   nic: NicState,
-  witnesses: Witness[],
+  partners: Partner[],
 ): Finding | null {
   const run = net.multicasts?.[nic.key];
-  if (run === undefined || !isRecent(context, run.at) || witnesses.some(({ hearsYou }) => hearsYou)) return null;
+  if (run === undefined || !isRecent(context, run.at) || partners.some(({ hearsYou }) => hearsYou)) return null;
   const owedAt = run.since + RECENT_POLLS * context.env.cluster.timing.pollMs;
-  const witness = witnesses.find(({ at, missesYou, hearsOthers }) => at > owedAt && missesYou && hearsOthers);
-  return witness === undefined ? null : { direction: 'sends', isLocated: true, witness };
+  const partner = partners.find(({ at, missesYou, hearsOthers }) => at > owedAt && missesYou && hearsOthers);
+  return partner === undefined ? null : { direction: 'sends', isLocated: true, partner };
 }
 
 /** Updates `multicastFault` of a local NIC. */
@@ -91,37 +91,37 @@ export function reviewMulticast(
   const { env, now } = context;
   const own = nicQualityOf(quality, nic.nic);
   if (nic.verdict.health === 'down') return void delete own.multicastFault;
-  const witnesses = listWitnesses(context, own);
+  const partners = listPartners(context, own);
   const known = own.multicastFault;
-  // The loss of the witnesses is no sign of a repair.
+  // The loss of the partners is no sign of a repair.
   if (known?.isProven && known.isLocated) {
     const isRepaired =
       known.direction === 'receives'
         ? isRecent(context, lastMulticastAt(nic))
-        : witnesses.some(({ hearsYou }) => hearsYou);
+        : partners.some(({ hearsYou }) => hearsYou);
     if (isRepaired) delete own.multicastFault;
     return;
   }
-  const findings = [findReceiveFault(context, nic, witnesses), findSendFault(context, net, nic, witnesses)];
+  const findings = [findReceiveFault(context, nic, partners), findSendFault(context, net, nic, partners)];
   const finding = findings.find((it) => it?.isLocated) ?? findings[0];
   if (!finding) return void delete own.multicastFault;
-  const { direction, isLocated, witness } = finding;
+  const { direction, isLocated, partner } = finding;
   const isSame = known?.direction === direction && known.isLocated === isLocated;
-  const fault = isSame ? known : { direction, isLocated, other: witness.key, since: now, isProven: false };
+  const fault = isSame ? known : { direction, isLocated, other: partner.key, since: now, isProven: false };
   own.multicastFault = fault;
   if (fault.isProven) return;
   const { sampleMs, outageMs } = paceOf(env.cluster);
   // When an outage ends, a probe may arrive before the first poll, so the proof begins only with that probe.
-  if (witness.exchangedAt > fault.since) fault.exchangedAt ??= witness.exchangedAt;
-  fault.isProven = witness.exchangedAt - (fault.exchangedAt ?? Infinity) >= PROOF_SAMPLES * sampleMs;
+  if (partner.exchangedAt > fault.since) fault.exchangedAt ??= partner.exchangedAt;
+  fault.isProven = partner.exchangedAt - (fault.exchangedAt ?? Infinity) >= PROOF_SAMPLES * sampleMs;
   if (now - fault.since < 2 * outageMs) quality.wanted.watch = Math.max(quality.wanted.watch, now + 2 * sampleMs);
 }
 
 /** Returns the NICs that have shown that they carry multicast in the direction in which this one does not. */
 export function nicsCarryingMulticast(context: HealthContextWithoutActions, nic: NicState, own: NicQuality): NicKey[] {
-  const carries = ({ key, hearsOthers, hearsYou }: Witness): boolean =>
+  const carries = ({ key, hearsOthers, hearsYou }: Partner): boolean =>
     own.multicastFault?.direction === 'sends'
       ? isRecent(context, nic.hears[key]?.multicastAt)
       : hearsOthers || hearsYou;
-  return listWitnesses(context, own).flatMap((it) => (carries(it) ? it.key : []));
+  return listPartners(context, own).flatMap((it) => (carries(it) ? it.key : []));
 }

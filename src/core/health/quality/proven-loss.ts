@@ -16,7 +16,7 @@ export function listProvenLoss(
   const faults: LinkFaultStatus[] = [];
   let unexplained = paths;
   for (const { nic: name, key: nic } of net.members) {
-    const own = state.nics[name]?.key === nic ? quality.nics[name]?.blame : undefined;
+    const own = state.nics[name]?.key === nic ? quality.nics[name]?.findings.blame : undefined;
     const found = own ?? (nic in witnesses ? quality.rows[nic] : undefined);
     const ways = (['sends', 'receives'] as const).filter((way) => found?.[way]);
     const isIts = (path: MeasuredPath): boolean => ways.some((way: Direction) => nearEnd(path, way) === nic);

@@ -15,7 +15,7 @@ import { bridgedNetConfig } from '../poller/bridged.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { netQualityOf, nicQualityOf, qualityOf, receptions } from './access.js';
+import { netQualityOf, nicQualityOf, qualityOf, receptions, ongoingAvoidance, cleanerNicsOf } from './access.js';
 import { updateImpairmentAlarms, updateLossAlarms, updatePathAlarms } from './alarms.js';
 import { listAttachments, rememberNeighbors } from './attachments.js';
 import { isLossy as isLossyPath, losesOnlyLarge } from './blame.js';
@@ -30,11 +30,11 @@ import { paceOf } from './pace.js';
 import { listProvenLoss, recordOwnLoss } from './proven-loss.js';
 import { extendTest, startTest, updateProbeRate } from './rate.js';
 import { discardEvidence } from './reception.js';
-import { sendProbeRound } from './sender.js';
+import { sendProbeRound, beginNewSeries } from './sender.js';
 import type { NetQuality } from './state.js';
-import { watchWitnesses } from './steadiness.js';
+import { watchReferenceHosts } from './steadiness.js';
 import { buildPathTable, describeTable } from './table.js';
-import { isUnderTest } from './witness.js';
+import { discardWitnessTallies, isUnderTest } from './witness.js';
 
 /** A test goes on while any path has a score above this, which one lost probe alone does not reach. */
 const OPEN_SCORE = 1.2;
@@ -49,7 +49,7 @@ export function runLinkProbes(context: HealthContext, net: NetState): boolean {
   const { testing } = qualityOf(state);
   const { idleMs, testMs, sampleMs } = paceOf(env.cluster);
   const { dueAt } = state;
-  if (net.polling === 'full' || now < quality.asked.test) watchWitnesses(context, net, quality);
+  if (net.polling === 'full' || now < quality.asked.test) watchReferenceHosts(context, net, quality);
   if (quality.flapping) {
     reviewOutages(context, net, quality);
     updateOwnLossyNet(context, net, quality);
@@ -84,7 +84,7 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
   const paths = receptions(quality);
   for (const path of paths) if (now - path.at > 2 * outageMs) discardEvidence(path);
   for (const nic of Object.values(quality.nics))
-    if (now - (nic.witness.at(-1)?.at ?? now) > 2 * windowMs) nic.witness = [];
+    if (now - (nic.witness.at(-1)?.at ?? now) > 2 * windowMs) discardWitnessTallies(nic);
   const isLossy = paths.some(({ lossy }) => lossy !== null);
   if (paths.some(({ lossy, score }) => lossy === null && score > OPEN_SCORE)) extendTest(context, quality);
   if (isLossy) quality.wanted.watch = Math.max(quality.wanted.watch, now + 8 * sampleMs);
@@ -93,7 +93,7 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
     !isLossy &&
     !hasImpairment &&
     quality.faults.length === 0 &&
-    net.nics.every((name) => state.nics[name]!.verdict.loss === undefined && !quality.nics[name]?.avoided) &&
+    net.nics.every((name) => state.nics[name]!.verdict.loss === undefined && !ongoingAvoidance(quality.nics[name])) &&
     Object.values(quality.rows).every((row) => Object.values(row.paths).every((path) => path.state !== 'lossy'));
   if (isQuiet) return false;
   const matrix = buildLossMatrix(context, net);
@@ -105,9 +105,10 @@ function evaluate(context: HealthContext, net: NetState, quality: NetQuality): b
   updateOwnLossyNet(context, net, quality);
   // Locating a fault, and finding a better way, both take the probes of a test.
   const isOpen = (since: number): boolean => now - since < windowMs / 2;
-  const seeksWay = Object.values(quality.nics).some(
-    ({ avoided }) => avoided?.cleaner.length === 0 && isOpen(avoided.since),
-  );
+  const seeksWay = Object.values(quality.nics).some((nic) => {
+    const avoidance = ongoingAvoidance(nic);
+    return avoidance !== null && cleanerNicsOf(nic).length === 0 && isOpen(avoidance.since);
+  });
   const isTrunkNew = quality.faults.some(({ kind }) => kind === 'trunk') && isOpen(quality.unexplainedSince ?? NEVER);
   if (seeksWay || isTrunkNew || quality.faults.some(({ kind }) => kind === 'path')) {
     startTest(context, net.name, seeksWay || isOpen(quality.unexplainedSince ?? NEVER));
@@ -129,9 +130,9 @@ export function discardUnsteadySamples({ env, state, now }: HealthContextWithout
  */
 export function restartMeasurement(context: HealthContextWithoutActions, { net, nic }: NicState): void {
   const own = nicQualityOf(netQualityOf(context.state, net), nic);
-  own.witness = [];
+  discardWitnessTallies(own);
   for (const pair of Object.values(own.pairs)) {
-    pair.series++;
+    beginNewSeries(pair);
     if (pair.reception) discardEvidence(pair.reception);
   }
   discardUnsteadySamples(context);

@@ -14,7 +14,7 @@ import { keyForMulticast } from '../sessions/keys.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { heartbeatPathKey } from '../heartbeats/path.js';
 import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf } from './access.js';
+import { netQualityOf, nicQualityOf, pairOf, partnersOf, qualityOf, ongoingAvoidance } from './access.js';
 import { loadLevels } from './load.js';
 import { digestTag, limitsOf, witnessTallies } from './matrix.js';
 import { multicastViewFor } from './multicast.js';
@@ -141,12 +141,17 @@ function reportIfDue(
   });
   return {
     digest: digestTag(env.cluster),
-    sends: own.blame.sends !== undefined,
-    receives: own.blame.receives !== undefined,
-    isAvoided: own.avoided !== null,
+    sends: own.findings.blame.sends !== undefined,
+    receives: own.findings.blame.receives !== undefined,
+    isAvoided: ongoingAvoidance(own) !== null,
     ...(rateUntil(quality.asked, now) !== 'idle' && { steadyForMs: steadyTimeMs(context, nic) }),
     multicast: multicastViewFor(context, nic, partner.key),
     witness: witnessTallies(own),
     entries: entries.slice(0, REPORT_ENTRIES_MAX),
   };
+}
+
+/** Makes the other end measure the path anew. */
+export function beginNewSeries(pair: Pair): void {
+  pair.series++;
 }

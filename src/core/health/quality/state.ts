@@ -87,33 +87,52 @@ export interface TransportFault {
 
 export type Handshakes = 'pass' | 'fail';
 
-export interface NicQuality {
-  multicastFault?: MulticastFault;
-  /** When a standby was found to carry the TCP and UDP traffic that this NIC did not. */
-  transportFailedAt?: Ms;
-  pairs: Record<string, Pair>;
-  /** The requests to the ping targets while loss is suspected, in slices of time. */
-  witness: { at: Ms; echo: Tally; probe: Tally; large?: Tally }[];
+export interface LossFindings {
   /** For each other NIC, the time since which a path to or from it has been lossy. */
   lossySince: Record<string, Ms>;
-  /** When such a path was last lossy without another NIC being to blame. */
-  ownLossAt?: Ms;
-  /** When its ping targets, or the gateway, were last silent after they had answered. */
-  targetsLostAt?: Ms;
-  /** The start of the latest time in which it had neither polls nor a ping target. */
-  aloneSince?: Ms;
-  /** The default gateway, which is used in place of a ping target during a peer's test. */
-  gateway?: { address: string; answeredAt: Ms; missed: number };
   blame: Partial<Record<Direction, Blame>>;
   /** When each finding that still awaits its confirmation was first made. */
   suspectedAt: Partial<Record<Direction | 'detour', Ms>>;
   /** Set if the NIC's frames to the ping targets cross a lossy trunk, which other NICs avoid. */
   detour: Blame | null;
-  /** Set while the NIC's traffic should move. `follows` names the NIC that had just been left when this began. */
-  avoided: { since: Ms; follows: string | null; cleaner: string[]; needsNoHold?: true } | null;
-  isMtuFault: boolean;
-  /** The hold that follows a loss. A relapse is counted when it begins, and sets the end of the hold when it is over. */
-  hold: Hold;
+}
+
+/** The states of a NIC that has a fault. `follows` names the NIC that had just been left when the fault began. */
+export type OngoingAvoidance = { since: Ms; fault: 'mtu' | 'tcp-udp' | 'other'; hold: Hold } & (
+  | { is: 'leaving'; cleaner: string[] }
+  | { is: 'following'; follows: string }
+);
+
+/** `hold` follows a loss. A relapse is counted when it begins, and sets the end of the hold when it is over. */
+export type NicAvoidance = { is: 'clean' | 'recovered'; hold: Hold } | OngoingAvoidance;
+
+export interface Steadiness {
+  /** When the NIC's ping targets, or the gateway, were last silent after they had answered. */
+  targetsLostAt?: Ms;
+  /** The start of the latest time in which it had neither polls nor a ping target. */
+  aloneSince?: Ms;
+  /** The default gateway, which is used in place of a ping target during a peer's test. */
+  gateway?: { address: string; answeredAt: Ms; missed: number };
+}
+
+/** What is known about one local NIC. Each part is written only by the files that its comment names. */
+export interface NicQuality {
+  /** `sender.ts` counts the probes to each other NIC, and `receiver.ts` and `reception.ts` those from it. */
+  pairs: Record<string, Pair>;
+  /** `witness.ts` counts the requests to the ping targets while loss is suspected, in slices of time. */
+  witness: { at: Ms; echo: Tally; probe: Tally; large?: Tally }[];
+  /** `findings.ts` */
+  findings: LossFindings;
+  /** `avoidance.ts`, which draws the states. */
+  avoidance: NicAvoidance;
+  /** `steadiness.ts` */
+  steadiness: Steadiness;
+  /** `multicast.ts` */
+  multicastFault?: MulticastFault;
+  /** `transport.ts` notes when a standby was found to carry the TCP and UDP traffic that this NIC did not. */
+  transportFailedAt?: Ms;
+  /** `proven-loss.ts` notes when a path of this NIC was last lossy without another NIC being to blame. */
+  ownLossAt?: Ms;
 }
 
 export interface RemoteRow extends Omit<QualityReport, 'digest' | 'entries' | 'multicast'> {

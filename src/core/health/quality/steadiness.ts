@@ -1,7 +1,7 @@
 /**
  * Determines for how long a local NIC is known to have worked, which a peer with a flapping link needs to know before it
  * hands over its packages. A NIC that keeps its carrier cannot tell that peer's outages from those of a shared switch,
- * unless a third party bears witness: a ping target, the default gateway, or a further NIC of the cluster. If the NIC has
+ * unless it stays in contact with a reference host: a ping target, the default gateway, or a further NIC of the cluster. If the NIC has
  * neither a target nor a gateway, its carrier has to suffice.
  */
 import type { Ms, NicObservation } from '../../input.js';
@@ -17,9 +17,9 @@ import { admitRequest } from '../targets/target-rate.js';
 import { readClaim } from '../targets/target.js';
 import { nicQualityOf } from './access.js';
 import { FLAPPING_WINDOW_MS } from './flapping.js';
-import type { NetQuality, NicQuality } from './state.js';
+import type { NetQuality, Steadiness } from './state.js';
 
-/** A NIC is interrupted if each of its witnesses leaves this many requests in a row unanswered. */
+/** A NIC is interrupted if each of its reference hosts leaves this many requests in a row unanswered. */
 const MISSES = 2;
 
 const isRecent = (at: Ms | undefined, now: Ms): boolean => now - (at ?? NEVER) < FLAPPING_WINDOW_MS;
@@ -28,12 +28,12 @@ function liveTargets({ targets }: NicState, now: Ms): NicState['targets'][string
   return Object.values(targets).filter(({ contact }) => isRecent(contact.answeredAt, now));
 }
 
-/** Notes the silence of the witnesses. It must be called with each poll during full polling, and during a peer's test. */
-export function watchWitnesses(context: HealthContext, net: NetState, quality: NetQuality): void {
+/** Notes the silence of the reference hosts. It must be called with each poll during full polling, and during a peer's test. */
+export function watchReferenceHosts(context: HealthContext, net: NetState, quality: NetQuality): void {
   const { state, now } = context;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    const own = nicQualityOf(quality, name);
+    const own = nicQualityOf(quality, name).steadiness;
     const live = liveTargets(nic, now);
     if (live.length > 0) {
       if (live.every(({ contact }) => contact.missed >= MISSES)) own.targetsLostAt = now;
@@ -48,7 +48,7 @@ function gatewayOf(observed: NicObservation | undefined): string | undefined {
   return observed && defaultRoutesOver(observed).find(({ gateway }) => gateway !== undefined)?.gateway;
 }
 
-function askGateway({ env, now, out }: HealthContext, nic: NicState, own: NicQuality): void {
+function askGateway({ env, now, out }: HealthContext, nic: NicState, own: Steadiness): void {
   const observed = env.host[nic.nic];
   const address = gatewayOf(observed);
   if (observed === undefined || address === undefined || nic.link !== 'up') return;
@@ -69,7 +69,7 @@ export function readGatewayReply(
   nic: NicState,
   bytes: Uint8Array,
 ): void {
-  const gateway = state.quality?.nets[nic.net]?.nics[nic.nic]?.gateway;
+  const gateway = state.quality?.nets[nic.net]?.nics[nic.nic]?.steadiness.gateway;
   if (gateway === undefined || gateway.missed === 0) return;
   const frame = decodeEthernet(bytes);
   if (typeof frame === 'string' || frame.destination !== env.host[nic.nic]?.mac) return;
@@ -77,7 +77,7 @@ export function readGatewayReply(
   if (claim?.isReply && claim.address === gateway.address) Object.assign(gateway, { answeredAt: now, missed: 0 });
 }
 
-function hasWitness(nic: NicState, { gateway, aloneSince }: Partial<NicQuality>, now: Ms): boolean {
+function hearsReferenceHost(nic: NicState, { gateway, aloneSince }: Steadiness, now: Ms): boolean {
   if (liveTargets(nic, now).length > 0 || isRecent(gateway?.answeredAt, now)) return true;
   if (isRecent(aloneSince, now)) return false;
   const heard = Object.entries(nic.hears).filter(([, { at }]) => isRecent(at, now));
@@ -93,9 +93,9 @@ function hasTargetOrGateway({ env, state }: HealthContextWithoutActions, nic: Ni
 export function steadyTimeMs(context: HealthContextWithoutActions, nic: NicState): Ms {
   const { state, now } = context;
   const quality = state.quality?.nets[nic.net];
-  const own: Partial<NicQuality> = quality?.nics[nic.nic] ?? {};
+  const own: Steadiness = quality?.nics[nic.nic]?.steadiness ?? {};
   // A link that has flapped within the window is no better for its pause. Packages would otherwise chase links that flap in turn.
   if (nic.verdict.health === 'down' || quality?.flapping?.isProven) return 0;
-  if (!hasWitness(nic, own, now) && hasTargetOrGateway(context, nic)) return 0;
+  if (!hearsReferenceHost(nic, own, now) && hasTargetOrGateway(context, nic)) return 0;
   return now - Math.max(state.startedAt, nic.waitingSince, own.targetsLostAt ?? NEVER);
 }

@@ -18,7 +18,7 @@ import { FIRST_HOLD_MS, LONGEST_HOLD_MS, paceOf } from './pace.js';
 import type { Handshakes, NetQuality, TransportFault } from './state.js';
 
 /** The time that the standby gets, in samples. */
-const TRIAL_SAMPLES = 12;
+const STANDBY_TEST_SAMPLES = 12;
 
 /** Records what the reachability stage has counted of this node's clients, by configured network. */
 export function setHandshakes({ env, state }: HealthContextWithoutActions, byNet: Record<string, Handshakes>): void {
@@ -80,7 +80,7 @@ function nextPhase(
 ): TransportFault['phase'] | null {
   const { env, state, now } = context;
   const handshakes = state.quality?.handshakes?.[net.name];
-  const isOverdue = now - fault.since >= TRIAL_SAMPLES * paceOf(env.cluster).sampleMs;
+  const isOverdue = now - fault.since >= STANDBY_TEST_SAMPLES * paceOf(env.cluster).sampleMs;
   const passes = (name: string): boolean =>
     carriesHeartbeats(context, net, name) || (handshakes === 'pass' && hasAddresses(env, name));
   switch (fault.phase) {
@@ -111,13 +111,14 @@ function chooseStandby({ env, state }: HealthContextWithoutActions, net: NetStat
 function expireTransportFailures(context: HealthContextWithoutActions, net: NetState, quality: NetQuality): void {
   for (const [name, own] of Object.entries(quality.nics)) {
     if (own.transportFailedAt === undefined) continue;
-    const lapsesAt = own.transportFailedAt + backOffDelayMs(own.hold.times - 1, FIRST_HOLD_MS, LONGEST_HOLD_MS);
+    const lapsesAt =
+      own.transportFailedAt + backOffDelayMs(own.avoidance.hold.times - 1, FIRST_HOLD_MS, LONGEST_HOLD_MS);
     if (context.now >= lapsesAt || carriesHeartbeats(context, net, name)) delete own.transportFailedAt;
   }
 }
 
-/** Returns the NIC to which the addresses on `name` should move for the trial, or to undo it. */
-export function trialDestination({ transportFault: fault }: NetQuality, name: string): string | null {
+/** Returns the NIC to which the addresses on `name` should move for the test of the standby, or to undo it. */
+export function standbyTestDestination({ transportFault: fault }: NetQuality, name: string): string | null {
   if (fault?.phase === 'trying' && fault.nic === name) return fault.standby;
   return fault?.phase === 'returning' && fault.standby === name ? fault.nic : null;
 }

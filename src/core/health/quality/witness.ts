@@ -1,4 +1,4 @@
-/** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party. */
+/** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party, the witness. */
 import type { Ms } from '../../input.js';
 import type { WitnessKind } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
@@ -7,6 +7,7 @@ import type { HealthContextWithoutActions } from '../state.js';
 import { nicQualityOf } from './access.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';
+import type { NicQuality } from './state.js';
 
 /** The tallies cover two evidence windows, because ARP requests are rare. They are kept in this many slices. */
 const SLICES = 12;
@@ -41,6 +42,14 @@ export function recordWitnessRequest(
   const tally = (own.witness.at(-1)![kind] ??= { sent: 0, lost: 0 });
   tally.sent++;
   if (!previous.isAnswered) tally.lost++;
+}
+
+export function discardWitnessTallies(own: NicQuality): void {
+  own.witness = [];
+}
+
+export function keepRecentWitnessTallies(own: NicQuality, now: Ms, withinMs: Ms): void {
+  own.witness = own.witness.filter(({ at }) => now - at < withinMs);
 }
 
 export function recordWitnessReply(target: PingTargetTracker, kind: WitnessKind, now: Ms): void {

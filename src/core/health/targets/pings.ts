@@ -2,16 +2,16 @@
  * Pings a target from a NIC that has an address, and tracks whether its replies can be relied on. Many routers limit or
  * ignore pings, but answer ARP and NDP.
  *
- *   trusted ──a ping is lost──▶ doubted ──two are ignored──▶ on trial: a pause, and then 25 replies in a row
+ *   trusted ──a ping is lost──▶ doubted ──two are ignored──▶ distrusted: a pause, and then 25 replies in a row
  *      ▲──────── a reply ─────────┘                              │
  *      └─────────────────────────────────────────────────────────┘
  */
 import type { Ms } from '../../input.js';
-import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
+import { isUnderTest } from '../quality/witness.js';
 import { NEVER, type HealthContext } from '../state.js';
-import { recordRequest, RESOLVED_WITHIN } from './contact.js';
+import { RESOLVED_WITHIN } from './contact.js';
 import { sendLargePingIfNeeded } from './large-pings.js';
-import { openTargetRequest } from './target-loss.js';
+import { recordSentRequest } from './sent-request.js';
 import { admitRequest } from './target-rate.js';
 import type { TargetPath } from './target-path.js';
 import type { PingTargetTracker, TargetPings } from './target-state.js';
@@ -27,12 +27,10 @@ const PINGS_TO_REGAIN_TRUST = 25;
 /** The number of targets for which pings may make the kernel broadcast at one time, once a second for each. */
 const RESOLVING_MAX = 2;
 
-export function sendPing(context: HealthContext, { nic, address, target }: TargetPath): void {
-  // The silence of a target that is known to ignore pings proves nothing.
-  if (target.pings.trust.is !== 'on-trial') recordRequest(target.contact, context.now);
+export function sendPing(context: HealthContext, path: TargetPath): void {
+  const { nic, address, target } = path;
   target.pings.isPending = true;
-  recordWitnessRequest(context, nic, target, 'echo');
-  const id = openTargetRequest(target, 'echo', context.now);
+  const id = recordSentRequest(context, path, 'echo');
   context.out.push({ kind: 'send-echo', nic: nic.nic, target: address, id });
 }
 
@@ -73,8 +71,8 @@ export function recordEchoReply(pings: TargetPings): void {
   const { trust } = pings;
   delete pings.isPending;
   pings.isResolved = true;
-  if (trust.is === 'on-trial' && --trust.owed > 0) return;
-  const ignored = trust.is === 'on-trial' ? IGNORED_PINGS_MAX : trust.ignored;
+  if (trust.is === 'distrusted' && --trust.owed > 0) return;
+  const ignored = trust.is === 'distrusted' ? IGNORED_PINGS_MAX : trust.ignored;
   pings.trust = { is: 'trusted', ignored: Math.max(0, ignored - IGNORED_PING_DECAY) };
 }
 
@@ -85,9 +83,9 @@ export function closePing({ state, now }: HealthContext, { nic, target: { contac
   delete pings.isPending;
   // A loss test compares the lost pings of several NICs, so it needs them all.
   const wasIgnored = contact.missed === 0 && !isUnderTest(state, nic.net);
-  if (trust.is !== 'on-trial') pings.trust = { is: 'doubted', ignored: trust.ignored + Number(wasIgnored) };
+  if (trust.is !== 'distrusted') pings.trust = { is: 'doubted', ignored: trust.ignored + Number(wasIgnored) };
   if (!wasIgnored || (pings.trust.is === 'doubted' && pings.trust.ignored < IGNORED_PINGS_MAX)) return;
-  pings.trust = { is: 'on-trial', owed: PINGS_TO_REGAIN_TRUST };
+  pings.trust = { is: 'distrusted', owed: PINGS_TO_REGAIN_TRUST };
   pings.restUntil = now + PING_REST_MS;
 }
 

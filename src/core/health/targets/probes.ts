@@ -14,11 +14,10 @@ import { arpRequest } from '../../wire/arp.js';
 import { ipFamily, isLinkLocal, samePrefix, UNSPECIFIED_V4 } from '../../wire/ip.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgesSeveralConfiguredNets } from '../poller/bridged.js';
-import { recordWitnessRequest } from '../quality/witness.js';
 import { NEVER, type HealthContext } from '../state.js';
-import { isDormant, isTargetAnswering, recordRequest } from './contact.js';
+import { isDormant, isTargetAnswering } from './contact.js';
 import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
-import { openTargetRequest } from './target-loss.js';
+import { recordSentRequest } from './sent-request.js';
 import { admitRequest } from './target-rate.js';
 import type { TargetPath } from './target-path.js';
 import type { AddresslessRole, RequestPace, RequestSender, TargetProbes } from './target-state.js';
@@ -126,10 +125,8 @@ export function sendProbe(
     if (sender === 'borrowed' || pace === 'repair') destination = macOf(context, path);
     bytes = arpRequest(observed.mac, from.address, address, destination);
   }
-  recordRequest(target.contact, now);
   target.probes.last = { at: now, sender, isBroadcast: destination === undefined };
-  recordWitnessRequest(context, nic, target, 'probe');
-  openTargetRequest(target, 'probe', now);
+  recordSentRequest(context, path, 'probe');
   out.push({ kind: 'send-frame', nic: nic.nic, bytes, ...(sender === 'none' && { until: now + FRESH_REPLY_MS }) });
 }
 

@@ -38,10 +38,10 @@ export interface TargetContact extends LossEstimate {
 export interface TargetPings {
   /**
    * Unless the pings are `trusted`, the target is also asked by ARP or NDP. `ignored` counts the recent pings that it
-   * ignored while it answered those. On trial, it owes that many replies in a row, and lost pings prove nothing.
+   * ignored while it answered those. While it is distrusted, it owes that many replies in a row, and lost pings prove nothing.
    */
-  trust: { is: 'trusted' | 'doubted'; ignored: number } | { is: 'on-trial'; owed: number };
-  /** The end of the pause with which a trial begins. */
+  trust: { is: 'trusted' | 'doubted'; ignored: number } | { is: 'distrusted'; owed: number };
+  /** The end of the pause with which the distrust begins. */
   restUntil?: Ms;
   isPending?: true;
   /** Whether a ping has been answered, so that the kernel knows the target's MAC address, and since when it has asked. */

@@ -176,7 +176,8 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
   /**
    * The terms of the new configuration's probation: the nodes that were alive and the packages that were running before
    * the change must be healthy again, or it is rolled back. With `confirmMs`, an operator must also confirm the
-   * revision within that time. `failovers` holds the counts of those packages from before the change.
+   * revision within that time. `failovers` holds the counts of those packages from before the change. The name of
+   * this field is stored and sent.
    */
   trial?: { nodes: string[]; packages: string[]; confirmMs?: number; failovers?: FailoverCounts };
   /**

@@ -55,7 +55,7 @@ function packagesThatMatter({ packages, capacities }: ClusterSnapshot, pkg: Pack
   return competes ? packages : [...group];
 }
 
-/** Leaves out the other packages, because each trial copies the placements and the orders. */
+/** Leaves out the other packages, because each tentative decision copies the placements and the orders. */
 function narrowedTo(snapshot: ClusterSnapshot, packages: ClusterSnapshot['packages']): ClusterSnapshot {
   const pick = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(packages.flatMap(({ name }) => (all[name] === undefined ? [] : [[name, all[name]]])));

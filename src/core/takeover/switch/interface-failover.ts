@@ -32,6 +32,7 @@ import { onlyMonitors } from '../host/involvement.js';
 import { isNetBusy } from './progress.js';
 import { maintainActiveNic, completeUnfinishedMove } from './active-nic.js';
 import { nextNetEvaluationAt } from './skip-evaluation.js';
+import { isAvoidedForLoss } from '../../health/interfaces/verdict.js';
 
 type NetStep =
   | { do: 'wait' }
@@ -77,7 +78,7 @@ function evaluateNet(context: TakeoverContext, own: NodeNet, net: NetState): voi
 /** Follows an operator's choice of interface, and the effects of `ifdown` and `ifup`. */
 function trackOperatorChanges(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { env, now } = context;
-  const isOnCleanPrimary = net.active === own.primary && context.verdict(net.active).loss?.state !== 'lossy';
+  const isOnCleanPrimary = net.active === own.primary && !isAvoidedForLoss(context.verdict(net.active).loss);
   if (isOnCleanPrimary) endManualChoice(net);
   if (detectIfdownOnPrimaryNic(context, own, net) === 'addresses-returned') restartWaitForRoutes(net, now);
   const isSetDown = env.host[net.active]?.admin === false;

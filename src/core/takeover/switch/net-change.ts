@@ -43,6 +43,7 @@ import {
 import { awaitChange, awaitObservation, pendingChange, setUnfinished } from './progress.js';
 import { recordSuppliedAddresses } from './own-addresses.js';
 import { recordRestoredAddresses } from './host-scripts.js';
+import { isAvoidedForLoss } from '../../health/interfaces/verdict.js';
 
 /**
  * A change that takes longer than this raises an alarm. The netlink worker normally answers within milliseconds, or
@@ -235,7 +236,7 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
     forgetPreviousInterface(net);
     net.outcomes.residents = change.residents;
     net.outcomes.switches++;
-    net.outcomes.manual = cause === 'operator' && (to !== own.primary || context.verdict(to).loss?.state === 'lossy');
+    net.outcomes.manual = cause === 'operator' && (to !== own.primary || isAvoidedForLoss(context.verdict(to).loss));
     logEvent(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
   } else {
     if (cause === 'removed-by-other') recordRestoredAddresses(net, addressesAddedTo(to, change.steps), now);

@@ -5,7 +5,7 @@
  * unproven and suspect never cause a move. Among several candidates, the verdict with the lowest `rank` is the best.
  */
 import type { Cause } from '../../reporting/cause.js';
-import { describeNicHealth, failbackHeldUntil } from '../../health/interfaces/verdict.js';
+import { describeNicHealth, failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Ms } from '../../input.js';
@@ -76,7 +76,7 @@ function leaveLossyNic(
   net: NetState,
   current: NicHealthVerdict,
 ): ActiveNicDecision | null {
-  const cleaner = current.loss?.state === 'lossy' ? current.loss.cleaner : [];
+  const cleaner = replacementsFor(current.loss);
   if (cleaner.length === 0 || net.outcomes.manual || context.state.locks[net.active]) return null;
   const isClean = ({ rank }: NicHealthVerdict, nic: string): boolean => rank === 0 && cleaner.includes(nic);
   const { best } = bestAlternativeNic(context, own, net.active, Infinity, isClean);
@@ -86,7 +86,7 @@ function leaveLossyNic(
 }
 
 function causeOfLeaving({ reason, loss }: NicHealthVerdict): Cause {
-  if (loss?.state === 'lossy' && loss.isTrial) return 'standby-trial';
+  if (loss?.state === 'standby-test') return 'standby-trial';
   return reason === 'small-frames' || reason === 'impaired' ? reason : 'lossy';
 }
 
@@ -198,7 +198,7 @@ export function isPrimaryFitForFailback(context: TakeoverContext, own: NodeNet, 
   const primary = context.verdict(own.primary);
   const active = context.verdict(net.active);
   if (primary.health !== 'up' || primary.rank > active.rank) return false;
-  // A standby that has lost only its witnesses is not known to be worse than a primary that has received nothing.
+  // A standby that has lost only its peers and ping targets is not known to be worse than a primary that has received nothing.
   if (primary.reason === 'unproven' && active.reason === 'isolated') return false;
   return (
     earliestFailbackAt(context, own) <= context.now && reasonNicCannotTakeAddresses(context, own, own.primary) === null

@@ -1,5 +1,5 @@
 /** Decides when a network must be evaluated for an interface failover or a repair. */
-import { failbackHeldUntil } from '../../health/interfaces/verdict.js';
+import { failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import type { Input, Ms } from '../../input.js';
@@ -34,8 +34,7 @@ export function canSkipNetEvaluation(
   if (net.dirty || isNetBusy(net)) return false;
   if (net.evaluation.lookAt !== null && net.evaluation.lookAt <= now) return false;
   if (health === 'down' || health !== net.evaluation.health || (reason ?? '') !== net.evaluation.reason) return false;
-  const dependsOnOtherVerdicts =
-    net.active !== own.primary || net.outcomes.manual || (loss?.state === 'lossy' && loss.cleaner.length > 0);
+  const dependsOnOtherVerdicts = net.active !== own.primary || net.outcomes.manual || replacementsFor(loss).length > 0;
   // A loss test brings a thousand probes a second, and none changes a verdict. Evaluating each would delay the heartbeats.
   return !dependsOnOtherVerdicts || (input.kind === 'frame-received' && isLinkProbeFrame(input.bytes));
 }
