@@ -63,8 +63,8 @@ const LAYERS = [
   'uptime',
   'host',
   'drivers',
-  'render',
   'client',
+  'render',
   'core',
   'config',
 ];
@@ -103,10 +103,9 @@ describe('layers', () => {
     );
   });
 
-  test('imports between layers run in one direction, except between core and config, and for the status document', () => {
+  test('imports between layers run in one direction, except between core and config', () => {
     const wrong = wrongImports(product.filter(isLayered), (path, module) => {
       if (!isLayered(module) || (layerOf(path) === 'config' && layerOf(module) === 'core')) return false;
-      if (/^src\/client\/(?:baton|index)\.ts$/.test(path) && module === 'src/render/status-document.ts') return false;
       return LAYERS.indexOf(layerOf(module)) < LAYERS.indexOf(layerOf(path));
     });
     expect(wrong).toEqual([]);
@@ -161,7 +160,7 @@ describe('layers', () => {
         'status.ts',
         'request.ts',
         'reporting/reason.ts',
-        'reporting/cause.ts',
+        'reporting/daemon-status.ts',
         'reporting/placement-causes.ts',
         'event-catalog.ts',
         'base/avoidance.ts',

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control } from '../../src/client/control.js';
-import type { JournalLine } from '../../src/client/document.js';
+import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../src/core/status.js';
 import { packageRoot } from '../../src/config/version.js';
 import type { CommandResult } from '../lab.js';

@@ -1,5 +1,5 @@
 /** The filters of `baton events`. */
-import type { JournalLine } from '../client/document.js';
+import type { JournalLine } from '../core/reporting/daemon-status.js';
 import { parseDuration } from '../config/values/duration.js';
 import type { NodeStatus } from '../core/status.js';
 

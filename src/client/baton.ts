@@ -7,7 +7,7 @@ import type { OperatorAnswer, OperatorRequest, ReportedState } from '../core/req
 import { MoveAwareCalls, type Calls, type CallsOptions } from './calls.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, Unresponsive, type Control } from './control.js';
-import type { DaemonStatus, JournalLine } from './document.js';
+import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
 import { MoveWatch, type MoveListener } from './move-watch.js';
 import type { StatusDocument } from '../render/status-document.js';
 

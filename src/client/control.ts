@@ -6,7 +6,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { knownRefusalCode, type OperatorAnswer, type OperatorRequest } from '../core/request.js';
-import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../core/reporting/daemon-status.js';
 import { NoDaemon, NotRunning, Refused, Unresponsive } from './errors.js';
 import { LineSplitter } from './lines.js';
 import type { LinkHistory, LinkHistoryQuery } from './link-history.js';

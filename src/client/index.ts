@@ -15,7 +15,7 @@ export type { Alarm, NicStatus, NodeStatus, PackageStatus, PeerStatus } from '..
 export { Baton, type BatonOptions } from './baton.js';
 export { CallTimedOut, type Call, type Calls, type CallsOptions } from './calls.js';
 export { Control, NoDaemon, Refused, Unresponsive, type NoDaemonCode } from './control.js';
-export type { DaemonStatus, JournalLine } from './document.js';
+export type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
 export type { StatusDocument } from '../render/status-document.js';
 export type { Failover, NotificationMessage } from './notification.js';
 export type { MoveListener } from './move-watch.js';

@@ -4,7 +4,7 @@
  * other request has one response.
  */
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice, RefusalCode } from '../core/request.js';
-import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../core/reporting/daemon-status.js';
 import type { LinkHistory, LinkHistoryQuery } from './link-history.js';
 
 export type ControlRequest =

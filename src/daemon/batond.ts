@@ -22,7 +22,7 @@ import { raiseProcessPriority } from '../../drivers/linux/runtime/priority.js';
 import { keepCodeInMemory } from '../../drivers/linux/runtime/resident-code.js';
 import { replaceProcess } from '../../drivers/linux/native/spawn.js';
 import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
-import type { DaemonStatus } from '../client/document.js';
+import type { DaemonStatus } from '../core/reporting/daemon-status.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
 import { hooksOnNode } from '../config/model/hook.js';

@@ -2,7 +2,7 @@
 import type { Avoidance } from '../core/base/avoidance.js';
 import { describeAlarm, type AlarmDescription } from './alarm/describe.js';
 import { serviceStates, type Availability, type ServiceState, type Severity } from './alarm/service-state.js';
-import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../client/document.js';
+import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../core/reporting/daemon-status.js';
 import { keyRotationPhase, type KeyRotationPhase } from './key-rotation.js';
 import type {
   ConfigRevisionStatus,

@@ -1,5 +1,5 @@
 /** Computes the availability report from the uptime log's entries, without I/O or a clock. */
-import type { JournalLine } from '../client/document.js';
+import type { JournalLine } from '../core/reporting/daemon-status.js';
 import type { Ms } from '../core/input.js';
 import { IN_PLACE_REPAIR_CAUSES } from '../core/reporting/cause.js';
 import type { DrillEntry, ReportedMove, Outage, PackageReport, AvailabilityReport } from './report.js';

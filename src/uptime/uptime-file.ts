@@ -3,7 +3,7 @@
  * (logging/uptime-log.ts).
  */
 import { join } from 'node:path';
-import type { DaemonStatus, JournalLine } from '../client/document.js';
+import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { JournalEntry } from '../core/status.js';
 import { readRegularFile } from '../config/reading/bounded-file.js';

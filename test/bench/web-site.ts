@@ -12,7 +12,7 @@ import { labDirectory } from '../../drivers/namespaces/names.js';
 import { namespacePids } from '../../drivers/namespaces/power.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
-import type { JournalLine } from '../../src/client/document.js';
+import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { packageRoot } from '../../src/config/version.js';
 import { processName, IsolatedSystemd } from '../daemon/systemd.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';

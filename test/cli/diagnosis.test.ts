@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { diagnoseHost } from '../../src/cli/doctor/diagnose.js';
 import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { Alarm, MembershipStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';

@@ -6,7 +6,7 @@ import { healthyEvidence } from './healthy-host.js';
 import { noColors } from '../../src/render/text/colors.js';
 import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { upgradeStatus } from '../../src/client/released-status.js';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { describeLosses } from '../../src/cli/plan-losses.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import { whatIfInputFromConfig } from '../../src/simulation/what-if/situation.js';
 
 const node = (n: number) => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } });

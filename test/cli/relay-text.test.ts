@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/config/cluster.js';
 import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import { PACKAGE_METRICS } from '../../src/companion/metrics/package-metrics.js';
 import { packageDetailText } from '../../src/render/text/cluster-text.js';
 import { colorizerFor } from '../../src/render/text/colors.js';

@@ -1,7 +1,7 @@
 /** Tests the status of four nodes and eight packages on a terminal. */
 import { beforeAll, expect, test } from 'vitest';
 import { statusText } from '../../src/cli/output/status-text.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import { ansiColors, noColors } from '../../src/render/text/colors.js';
 import { visibleWidth } from '../../src/render/text/table.js';
 import { wrapProse } from '../../src/render/text/wrap.js';

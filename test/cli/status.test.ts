@@ -11,7 +11,7 @@ import { buildStatusDocument } from '../../src/render/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { formatTable, visibleWidth } from '../../src/render/text/table.js';
 import { formatCount, formatTimeSpan } from '../../src/render/text/words.js';
-import type { DaemonStatus } from '../../src/client/document.js';
+import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { MembershipStatus, PackageStatus, HeartbeatPathStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
 

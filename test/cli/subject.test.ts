@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { colorizerFor } from '../../src/render/text/colors.js';
 import { peerNicDetailText } from '../../src/render/text/links-text.js';
 import { eventsAboutSubject, findPeerNic } from '../../src/render/text/subject.js';
-import type { JournalLine } from '../../src/client/document.js';
+import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const line = (more: Partial<JournalLine>): JournalLine => ({

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { noColors } from '../../src/render/text/colors.js';
-import type { DaemonStatus, JournalLine } from '../../src/client/document.js';
+import type { DaemonStatus, JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { DAY_MS } from '../../src/config/values/duration.js';
 import { Journal } from '../../src/daemon/logging/journal.js';
 import { renderReportPage } from '../../src/uptime/page.js';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/control.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
 import { findOwnNode } from '../../host/own-node.js';

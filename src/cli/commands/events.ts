@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Control } from '../../client/control.js';
 import { DAY_MS, LINK_HISTORY_MAX_MS, MINUTE_MS, type LinkHistory } from '../../client/link-history.js';
 import type { Cluster } from '../../config/cluster.js';
@@ -7,7 +7,7 @@ import type { LinkQualityStatus } from '../../core/reporting/link-status.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
 import { BatonCommand, CommandFailure, EXIT } from '../command.js';
 import { readConfigOrAskDaemon } from '../readable-config.js';
-import { measureConnectivity } from '../../render/text/full-polling.js';
+import { measureConnectivity } from '../../client/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
 import { linksText } from '../../render/text/links-text.js';

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { NoDaemon } from '../../client/control.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { parseDurationWithDays } from '../../config/values/duration.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { computeReport } from '../../uptime/compute-report.js';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { NoDaemon, NotRunning } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { exitWhenStdoutCloses } from '../interruption.js';

@@ -17,7 +17,7 @@ import {
   type PingTestOptions,
 } from '../echo/ping-tests.js';
 import { readConfigOrAskDaemon } from '../readable-config.js';
-import { measureConnectivity } from '../../render/text/full-polling.js';
+import { measureConnectivity } from '../../client/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { pingTestText } from '../output/ping-test-text.js';
 import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';

@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import type { Avoidance } from '../../core/base/avoidance.js';
 import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';

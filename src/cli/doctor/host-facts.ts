@@ -4,7 +4,7 @@
  */
 import { accessSync, constants, existsSync, readlinkSync, statfsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { KeyError, readClusterKeys } from '../../config/key.js';
 import { checkArbiterEndpoints, type ArbiterFinding } from '../../host/quorum/arbiter-readiness.js';

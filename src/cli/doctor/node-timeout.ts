@@ -1,5 +1,5 @@
 /** Recommends a `nodeTimeout` from the scheduling delays and heartbeat gaps that batond has seen since it started. */
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Timing } from '../../config/cluster.js';
 import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';

@@ -3,7 +3,7 @@
  * firewall that filters ports.
  */
 import ping from 'ping';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import { prefixContains } from '../../config/values/address.js';
 import { listHostNics } from '../../host/host.js';

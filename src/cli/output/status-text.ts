@@ -2,7 +2,7 @@
  * Formats the text output of `baton status`: first the verdict or the problems, then the cluster, then the NICs and networks of this
  * node. On a terminal, the packages and the nodes follow the verdict, and healthy details are left out if they do not fit.
  */
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { clusterText, membershipText, nodeTable, packageNotes, packageTable } from '../../render/text/cluster-text.js';

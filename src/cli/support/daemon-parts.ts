@@ -4,7 +4,7 @@ import { linksText } from '../../render/text/links-text.js';
 import { sanitizeForTerminal, noColors } from '../../render/text/colors.js';
 import { statusText } from '../output/status-text.js';
 import { Control } from '../../client/control.js';
-import type { DaemonStatus, JournalLine } from '../../client/document.js';
+import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
 import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import type { SupportArchiveEntry } from './archive-entry.js';
 

@@ -2,7 +2,7 @@
  * Routes the HTTP requests of the web console. The token is sent in the Authorization header and never in a cookie. A
  * browser does not add that header by itself, so cross-site requests and DNS rebinding can obtain only the empty page.
  */
-import { measureConnectivity } from '../../render/text/full-polling.js';
+import { measureConnectivity } from '../../client/full-polling.js';
 import { buildStatusDocument } from '../../render/status-document.js';
 import { NoDaemon } from '../../client/control.js';
 import type { CompanionContext } from '../service.js';

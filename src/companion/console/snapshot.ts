@@ -3,7 +3,7 @@
  * most recent failover is found in the event log. Planned moves and failbacks do not count.
  */
 import type { NetworkConnectivity } from '../../render/text/connectivity.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Severity } from '../../render/alarm/service-state.js';
 import type { Cluster } from '../../config/cluster.js';

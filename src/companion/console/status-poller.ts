@@ -1,6 +1,6 @@
 /** Polls batond for its status: often while the console has viewers, rarely otherwise, and soon after each new event. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DaemonStatus, JournalLine } from '../../client/document.js';
+import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
 import type { CompanionContext } from '../service.js';
 import { PeerPoller } from './peer-poller.js';
 import { lastFailover, type ConsoleSnapshot } from './snapshot.js';

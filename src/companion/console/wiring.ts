@@ -3,9 +3,9 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { inferWiring, type ConnectivityEntry, type InferredWiring } from '../../simulation/what-if/wiring.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { connectivityByNetwork } from '../../render/text/connectivity.js';
-import { nicsByNetwork } from '../../render/text/full-polling.js';
+import { nicsByNetwork } from '../../client/full-polling.js';
 import type { ConsoleSnapshot } from './snapshot.js';
 
 export function networkSnapshot(

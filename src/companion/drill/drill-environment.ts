@@ -1,7 +1,7 @@
 /** Everything that a drill needs from the node on which it runs. batond provides it, and in tests the simulator does. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
-import type { JournalLine, CompanionEvent } from '../../client/document.js';
+import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
 import type { Ms } from '../../core/input.js';

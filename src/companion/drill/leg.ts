@@ -2,7 +2,7 @@
  * Performs one of a drill's two moves. It requests the move, waits for it, and measures it from the event log's
  * `service` entries.
  */
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { Ms } from '../../core/input.js';
 import { phaseStartTime, isOutagePhase, isAvailabilityChangeEntry, roundToTenthMs } from '../../uptime/service.js';
 import { nodeRunningPackage, findPackageStatus } from './blockers.js';

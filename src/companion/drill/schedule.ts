@@ -5,7 +5,7 @@
  * the same placement since before the drill was due. A drill creates a new placement, so afterward no node meets that
  * condition, regardless of restarts and of where the package ends up.
  */
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { isAvailabilityChangeEntry } from '../../uptime/service.js';

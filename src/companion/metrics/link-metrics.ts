@@ -1,6 +1,6 @@
 /** The metrics of link quality: the paths that end on this node, and the speed, errors and switch ports of its NICs. */
 import { isTargetPath, measuredPaths, type MeasuredPath, type ProbeCounters } from '../../render/measured-paths.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/reporting/link-status.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
 import {

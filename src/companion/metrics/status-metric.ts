@@ -1,5 +1,5 @@
 /** Defines a metric that is computed from the daemon's status at each scrape. */
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 

@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pluralize } from '../../render/text/words.js';
-import type { CompanionEvent } from '../../client/document.js';
+import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Package } from '../../config/cluster.js';
 import { isDeepEqual } from '../../core/base/equality.js';
 import type { Ms } from '../../core/input.js';

@@ -1,7 +1,7 @@
 /** Buffers the events of this node that the notifier has not processed yet. */
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { EventLogCursor } from './store.js';
 
 /** Events arrive in bursts. This delay lets one status request serve a whole burst. */

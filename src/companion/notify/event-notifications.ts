@@ -3,7 +3,7 @@
  * that must send the notification.
  */
 import { serviceStates } from '../../render/alarm/service-state.js';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import { lookUpCode, nicStateLabel } from '../../render/events/states.js';
 import type { NodeStatus } from '../../core/status.js';

@@ -2,7 +2,7 @@
  * Decides which messages each receiver gets: single events for programs, and incidents for people. This file has no clock and does no
  * I/O, so that the tests can run it against the simulator.
  */
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/input.js';

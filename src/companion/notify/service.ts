@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { Control } from '../../client/control.js';
-import type { CompanionEvent } from '../../client/document.js';
+import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Package } from '../../config/cluster.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { CompanionContext, CompanionService } from '../service.js';

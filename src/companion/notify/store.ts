@@ -3,7 +3,7 @@
  * the queued messages.
  */
 import { join } from 'node:path';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { hashId } from './message.js';
 import type { IncidentGroupingState } from './notifier.js';

@@ -2,7 +2,7 @@
  * Decides for all receivers that a problem began, got worse or ended, and which node reports it. Every node tracks the
  * problems that it sees, so that it can take the place of the sender. This file has no clock and does no I/O.
  */
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { packageVersion } from '../../config/version.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';

@@ -2,7 +2,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { ROOT_TOKEN_FILE_NAME, type ConfigFileCommand } from '../../client/protocol.js';
 import type { OperatorAnswer } from '../../core/request.js';
 import type { ConfigFileCoordinator } from '../revisions/config-file-coordinator.js';

@@ -7,7 +7,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
-import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../client/document.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { LinkHistory, LinkHistoryQuery } from '../../client/link-history.js';
 import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';
 import type { MoveListenerInput } from '../../core/input.js';

@@ -7,7 +7,7 @@ import type { ArbiterAction } from '../../../drivers/arbiter/arbiter-port.js';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import type { ConfigFileAction } from '../../core/action.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { HookTransition } from '../hooks/hook-observer.js';

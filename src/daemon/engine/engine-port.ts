@@ -3,7 +3,7 @@ import type { AgentAction, AgentChannelInput } from '../../../drivers/agent/agen
 import type { ArbiterAction, ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
 import type { ConfigFileAction } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { WakeUpLatency } from '../../client/document.js';
+import type { WakeUpLatency } from '../../core/reporting/daemon-status.js';
 import type { KeyId } from '../../core/wire/crypto.js';
 import type { KnownDefaultRoute, Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';

@@ -6,7 +6,7 @@ import { EventEmitter } from 'node:events';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { Ms } from '../../core/input.js';
 import type { JournalEntry } from '../../core/status.js';
 import { ResilientLogFile } from './resilient-log-file.js';

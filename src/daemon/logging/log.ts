@@ -2,7 +2,7 @@
 import bunyan from 'bunyan';
 import { fstatSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 import { formatLogLine, type LogRecord } from './log-line.js';

@@ -5,7 +5,7 @@
 import { statSync, utimes } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import {
   UPTIME_FILE_NAME,
   UPTIME_FILES_KEPT,

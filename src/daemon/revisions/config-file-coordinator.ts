@@ -16,7 +16,7 @@ import {
 } from '../../core/configured/revision-record.js';
 import { RevisionStore } from './revision-store.js';
 import type { ConfigFileAction } from '../../core/action.js';
-import type { DiskConfigStatus } from '../../client/document.js';
+import type { DiskConfigStatus } from '../../core/reporting/daemon-status.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
 import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';

@@ -2,7 +2,7 @@
 import { describeAlarms } from '../alarm/describe.js';
 import { isNodeOnline, onlineNodeNames } from '../alarm/heard.js';
 import { serviceSentence, serviceState, serviceStates, type ServiceState } from '../alarm/service-state.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { explainCause } from '../events/causes.js';
 import { nodeStateLabel } from '../events/states.js';
 import type {

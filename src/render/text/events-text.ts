@@ -1,5 +1,5 @@
 /** Formats event log entries as single lines, and formats the decisions that `baton why` shows. */
-import type { JournalLine } from '../../client/document.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { decisionCauseText, decisionHeadline, formatEvidenceItem } from '../events/decision.js';
 import { eventSentence } from '../events/sentence.js';
 import { hasTrait } from '../../core/event-catalog.js';

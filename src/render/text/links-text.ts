@@ -1,6 +1,6 @@
 /** Formats the output of `baton links`: each NIC with its link, the evidence for its health, and its paths. */
 import { avoidancesOf, avoidanceText } from './avoided-text.js';
-import type { DaemonStatus } from '../../client/document.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { measuredPaths } from '../measured-paths.js';
 import { nicStateLabel } from '../events/states.js';
 import { isPortFaulty, type KnownPort } from '../bond-ports.js';

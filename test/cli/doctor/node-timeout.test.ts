@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { diagnoseNodeTimeout } from '../../../src/cli/doctor/node-timeout.js';
-import type { DaemonStatus } from '../../../src/client/document.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { DAY_MS } from '../../../src/config/values/duration.js';
 import { loadScenario } from '../../../src/simulation/load.js';

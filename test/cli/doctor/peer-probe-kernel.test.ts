@@ -1,6 +1,6 @@
 /** Tests on a real kernel which nodes answer, with alpha and four other nodes on one bridge. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { DaemonStatus } from '../../../src/client/document.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { emptyNodeStatus } from '../bare-status.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';

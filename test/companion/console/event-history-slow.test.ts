@@ -5,7 +5,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { eventText } from '../../../src/render/text/events-text.js';
 import { ansiColors } from '../../../src/render/text/colors.js';
-import type { JournalLine } from '../../../src/client/document.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { consoleUrls } from '../../../src/companion/console/address.js';

@@ -7,7 +7,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Control } from '../../../src/client/control.js';
-import type { JournalLine } from '../../../src/client/document.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
 import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';

@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
-import type { DaemonStatus, CompanionEvent } from '../../../src/client/document.js';
+import type { DaemonStatus, CompanionEvent } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { runCopyJob, type CopyRunOptions } from '../../../src/companion/copy/run.js';
 import { copyTasksForNode } from '../../../src/companion/copy/task.js';

@@ -6,7 +6,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { NoDaemon } from '../../../src/client/control.js';
-import type { JournalLine } from '../../../src/client/document.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import type { Node } from '../../../src/core/node.js';
 import { runDrillSchedule } from '../../../src/companion/drill/schedule.js';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { DaemonStatus } from '../../../src/client/document.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import type { CompanionContext } from '../../../src/companion/service.js';
 import { parseCluster, readClusterFile } from '../../../src/config/parse.js';
 import { startPrometheusMetrics, STATUS_METRICS } from '../../../src/companion/metrics/metrics.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { JournalLine } from '../../../src/client/document.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { isSubscribedTo } from '../../../src/companion/notify/outbox.js';
 import { emptySingleEventState, type SingleEventState } from '../../../src/companion/notify/single-events.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Control, NoDaemon } from '../../../src/client/control.js';
-import type { CompanionEvent, DaemonStatus, JournalLine } from '../../../src/client/document.js';
+import type { CompanionEvent, DaemonStatus, JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { AuthoredRequest } from '../../../src/core/request.js';
 import { ControlServer, type ControlHandler } from '../../../src/daemon/control/control-server.js';
 import {

@@ -1,6 +1,6 @@
 import { fstatSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { JournalLine } from '../../../src/client/document.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import { logEvent, openLog } from '../../../src/daemon/logging/log.js';
 
 const TIME = '2030-01-01T00:00:00.000Z';

@@ -1,7 +1,7 @@
 /** Tests the status of a pair that has three interfaces on each node, one of them for a direct heartbeat cable. */
 import { expect, test } from 'vitest';
 import { statusText } from '../../../src/cli/output/status-text.js';
-import type { DaemonStatus } from '../../../src/client/document.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';

@@ -3,15 +3,15 @@
  * which.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Control } from '../../client/control.js';
-import type { DaemonStatus } from '../../client/document.js';
-import { isReleasedVersion } from '../../client/released-status.js';
-import type { Cluster, Timing } from '../../config/cluster.js';
-import { TIMING_PROFILES } from '../../config/timing.js';
-import type { Ms } from '../../core/input.js';
-import type { OperatorRequest } from '../../core/request.js';
-import { connectivityByNetwork, type NetworkConnectivity } from './connectivity.js';
-import { withDeadPaths } from './released-paths.js';
+import type { Control } from './control.js';
+import type { DaemonStatus } from '../core/reporting/daemon-status.js';
+import { isReleasedVersion } from './released-status.js';
+import type { Cluster, Timing } from '../config/cluster.js';
+import { TIMING_PROFILES } from '../config/timing.js';
+import type { Ms } from '../core/input.js';
+import type { OperatorRequest } from '../core/request.js';
+import { connectivityByNetwork, type NetworkConnectivity } from '../render/text/connectivity.js';
+import { withDeadPaths } from '../render/text/released-paths.js';
 
 /**
  * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal
