@@ -3,12 +3,10 @@ import { lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../../drivers/host-tool.js';
 import { shellWord } from '../config/shell-quote.js';
+import type { HostFinding } from './finding.js';
 
-export interface AuditLogFinding {
+export interface AuditLogFinding extends HostFinding<'warning'> {
   what: 'audit-log';
-  severity: 'warning';
-  text: string;
-  fix: string;
 }
 
 /** The kernel compares a rule's executable by its inode, and does not follow a symbolic link. */

@@ -6,16 +6,13 @@ import { readFileSync } from 'node:fs';
 import type { Cluster } from '../config/cluster.js';
 import type { Ms } from '../core/input.js';
 import { runTool } from '../../drivers/host-tool.js';
+import type { HostFinding } from './finding.js';
 
 /** The configuration keys that name a group. */
 const GROUP_KEYS = ['group', 'readGroup', 'agentGroup'] as const;
 export type GroupKey = (typeof GROUP_KEYS)[number];
 
-export interface UnixGroupProblem {
-  severity: 'error';
-  text: string;
-  fix: string;
-}
+export type UnixGroupProblem = HostFinding<'error'>;
 
 /** The lookup has a timeout because an unresponsive directory server can block its client for minutes. */
 const LOOKUP_TIMEOUT_MS: Ms = 5000;

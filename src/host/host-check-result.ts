@@ -15,6 +15,7 @@ import type { NicFinding } from './network/nic-finding.js';
 import type { PlatformFinding } from './platform.js';
 import type { PrivilegeFinding } from './privileges.js';
 import type { ProgramFinding } from './programs/program-readiness.js';
+import type { HostFinding } from './finding.js';
 
 /** The findings of a host check, grouped by topic. An empty list means that no problem was found. */
 export interface HostCheckResult {
@@ -52,9 +53,7 @@ export interface HostCheckResult {
 }
 
 /** Returns all findings as one list. */
-export function allHostFindings(
-  checked: HostCheckResult,
-): { severity: 'error' | 'warning' | 'note'; text: string; fix: string }[] {
+export function allHostFindings(checked: HostCheckResult): HostFinding[] {
   const { arbiter, disks, line, group, privileges, port, host, networkFiles, macs, names, programs, fencing } = checked;
   const daemonFindings = [...line, ...group, ...privileges, ...port];
   return [

@@ -2,6 +2,7 @@
 import { release } from 'node:os';
 import { isSystemdRunning } from '../../drivers/agent/launcher.js';
 import { runTool } from '../../drivers/host-tool.js';
+import type { HostFinding } from './finding.js';
 
 /** The packages enforce the same versions, and docs/getting-started/installation.md lists them. */
 export const MINIMUM_VERSIONS = {
@@ -16,11 +17,7 @@ export const MINIMUM_VERSIONS = {
 
 type Component = keyof typeof MINIMUM_VERSIONS;
 
-export interface PlatformFinding {
-  severity: 'error';
-  text: string;
-  fix: string;
-}
+export type PlatformFinding = HostFinding<'error'>;
 
 /** Compares two versions that consist of numbers and dots. */
 export function isOlderVersion(version: string, than: string): boolean {

@@ -12,12 +12,10 @@ import { TIMING_PROFILES } from '../config/timing.js';
 import { needsSysctls } from '../core/takeover/host/involvement.js';
 import { NIC_SYSCTLS } from '../core/takeover/host/settings.js';
 import { detectConfinement, type Confinement } from './container.js';
+import type { HostFinding } from './finding.js';
 
-export interface PrivilegeFinding {
+export interface PrivilegeFinding extends HostFinding<'error' | 'warning'> {
   what: 'capabilities' | 'sockets' | 'buffers' | 'real-time' | 'settings';
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
 }
 
 /** The capabilities' bit numbers (capabilities(7)). */

@@ -10,15 +10,14 @@ import { prefixContains } from '../../config/values/address.js';
 import { readFileOrNull } from '../host-files.js';
 import { listHostNics } from '../host.js';
 import { findSocketOwner, listUdpSockets, type UdpSocket } from './port-holder.js';
+import type { HostFinding } from '../finding.js';
 
-export interface DnsServerFinding {
+export interface DnsServerFinding extends HostFinding {
   what: 'not-listening' | 'wrong-source';
   /** The finding is only a note if the server may bind the virtual IP when it arrives. */
   severity: 'warning' | 'note';
   /** The virtual IP. */
   address: string;
-  text: string;
-  fix: string;
 }
 
 const DNS_PORT = 53;

@@ -7,14 +7,12 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { gateScope } from '../../core/takeover/floating/floating-interfaces.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { detectConfinement, onTheHost, type Confinement } from '../container.js';
+import type { HostFinding } from '../finding.js';
 
 const TRIAL = fileURLToPath(new URL('../../../drivers/linux/gate/trial.js', import.meta.url));
 
-export interface GateFinding {
+export interface GateFinding extends HostFinding {
   what: 'gate-refused' | 'relay-refused' | 'gate-untried';
-  severity: 'error' | 'warning' | 'note';
-  text: string;
-  fix: string;
 }
 
 /** Returns nothing for an ordinary user, who may not create a namespace. */

@@ -8,14 +8,12 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { derivePlaceholderMac } from '../../core/wire/mac.js';
 import type { HostNic } from '../host.js';
 import { toolOutput } from '../../../drivers/host-tool.js';
+import type { HostFinding } from '../finding.js';
 
-export interface MacChangeSupportFinding {
+export interface MacChangeSupportFinding extends HostFinding<'error' | 'warning'> {
   nic: string;
   net: string;
   what: 'mac-fixed' | 'mac-untried';
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
 }
 
 /** Runs `ip` with these arguments. On failure it throws an Error whose message ends with the kernel's error. */

@@ -4,12 +4,9 @@
  */
 import { lookup } from 'node:dns/promises';
 import type { Cluster } from '../../config/cluster.js';
+import type { HostFinding } from '../finding.js';
 
-export interface DnsNameFinding {
-  severity: 'warning';
-  text: string;
-  fix: string;
-}
+export type DnsNameFinding = HostFinding<'warning'>;
 
 /** Returns all addresses of a name as this host resolves it, including its hosts file. Rejects with an `ErrnoException`. */
 export type DnsLookup = (name: string) => Promise<readonly string[]>;

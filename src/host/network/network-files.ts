@@ -9,12 +9,9 @@ import { floatingAddresses } from '../../core/takeover/floating/floating-address
 import { isLinkLocal } from '../../core/wire/ip.js';
 import type { HostNic } from '../host.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
+import type { HostFinding } from '../finding.js';
 
-export interface NetworkFileFinding {
-  severity: 'warning';
-  text: string;
-  fix: string;
-}
+export type NetworkFileFinding = HostFinding<'warning'>;
 
 /** These files and directories cover ifupdown, netplan, systemd-networkd and NetworkManager. */
 const FILES = ['network/interfaces'];

@@ -1,5 +1,7 @@
 /** A problem with one configured NIC on this host, and how to fix it. */
-export interface NicFinding {
+import type { HostFinding } from '../finding.js';
+
+export interface NicFinding extends HostFinding {
   nic: string;
   net: string;
   what:
@@ -29,7 +31,4 @@ export interface NicFinding {
     | 'no-subnet';
   /** `error` means that baton cannot use this NIC. `warning` means that it works, but with limitations. */
   severity: 'error' | 'warning';
-  text: string;
-  /** The suggested fix. */
-  fix: string;
 }

@@ -4,12 +4,9 @@ import { heartbeatAddresses } from '../../../drivers/linux/sockets/heartbeat-soc
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { formatIp } from '../../core/wire/ip.js';
 import { readFileOrNull } from '../host-files.js';
+import type { HostFinding } from '../finding.js';
 
-export interface UdpPortConflictFinding {
-  severity: 'error';
-  text: string;
-  fix: string;
-}
+export type UdpPortConflictFinding = HostFinding<'error'>;
 
 export interface UdpSocket {
   /** The local address, in canonical text form. */

@@ -3,12 +3,9 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { findSerialDeviceUser } from '../../../drivers/linux/serial/device.js';
 import type { ClusterNode } from '../../config/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
+import type { HostFinding } from '../finding.js';
 
-export interface SerialLineFinding {
-  severity: 'error';
-  text: string;
-  fix: string;
-}
+export type SerialLineFinding = HostFinding<'error'>;
 
 /** Checks the node's serial line. The result is empty if there is no problem, or no serial line is configured. */
 export function checkSerialLine({ serial }: ClusterNode): SerialLineFinding[] {

@@ -13,14 +13,11 @@ import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { commandOfReceiver } from '../../config/model/notification.js';
 import { refusalOfMount } from '../../../drivers/agent/trust.js';
 import { noexecFix } from './noexec-fix.js';
+import type { HostFinding } from '../finding.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 
-export interface CommandFinding {
-  severity: 'error' | 'warning' | 'note';
-  text: string;
-  fix: string;
-}
+export type CommandFinding = HostFinding;
 
 interface Command {
   /** A description of what the command belongs to, for messages, such as `a health check of package web`. */

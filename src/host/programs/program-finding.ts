@@ -1,6 +1,4 @@
 /** A problem that keeps a package's programs from running properly on a host. */
-export interface ProgramFinding {
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
-}
+import type { HostFinding } from '../finding.js';
+
+export type ProgramFinding = HostFinding<'error' | 'warning'>;

@@ -1,6 +1,4 @@
 /** A problem that keeps this node from using its tie-breaker or etcd arbiter. */
-export interface ArbiterFinding {
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
-}
+import type { HostFinding } from '../finding.js';
+
+export type ArbiterFinding = HostFinding<'error' | 'warning'>;

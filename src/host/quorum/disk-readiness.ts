@@ -11,13 +11,11 @@ import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
 import { clusterStateBytesMax } from '../../core/membership/replication/cluster-state-size.js';
 import { runTool } from '../../../drivers/host-tool.js';
+import type { HostFinding } from '../finding.js';
 
-export interface ArbiterDiskFinding {
+export interface ArbiterDiskFinding extends HostFinding<'error' | 'warning'> {
   path: string;
   what: 'unusable' | 'foreign' | 'unprepared' | 'small' | 'no-place' | 'old-key';
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
 }
 
 const STATE_BYTES_MIN = 64 * 1024;

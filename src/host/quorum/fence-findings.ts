@@ -11,8 +11,9 @@ import {
   effectiveFenceAction,
 } from '../../core/membership/fencing/fence-agent.js';
 import { isSecret } from '../../core/configured/secret.js';
+import type { HostFinding } from '../finding.js';
 
-export interface FenceFinding {
+export interface FenceFinding extends HostFinding<'error' | 'warning'> {
   agent: string;
   what:
     | 'missing'
@@ -25,9 +26,6 @@ export interface FenceFinding {
     | 'every-node'
     | 'unseen'
     | 'secret';
-  severity: 'error' | 'warning';
-  text: string;
-  fix: string;
 }
 
 export function fenceFinding(

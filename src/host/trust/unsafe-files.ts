@@ -3,12 +3,9 @@ import type { Cluster } from '../../config/cluster.js';
 import { describeSettings, privilegedSettings, type PrivilegedSetting } from '../../config/privileged-settings.js';
 import { findCommandScripts } from './command-scripts.js';
 import { findPermissionProblem, lookUpTrustedOwner, type TrustedOwner } from './path-permissions.js';
+import type { HostFinding } from '../finding.js';
 
-export interface UnsafeFileFinding {
-  severity: 'error';
-  text: string;
-  fix: string;
-}
+export type UnsafeFileFinding = HostFinding<'error'>;
 
 export const describeUnsafeFile = ({ text, fix }: UnsafeFileFinding): string => `${text}; ${fix}`;
 
