@@ -27,16 +27,12 @@ const judge = (
   { notifications = [PAGE, OVER], ...changes }: Partial<SoakStatements>,
   mail = [MAIL, RECOVERY],
 ): string[] =>
-  judgeAgreement(
-    [OUTAGE],
-    { haproxy: 200, redis: 0, postgresql: 0 },
-    {
-      verdicts: [SAMPLE],
-      notifications: [...notifications, ...mail],
-      reportedMs: { alpha: { web: 36_000, cache: 1000, db: 0 } },
-      ...changes,
-    },
-  );
+  judgeAgreement([OUTAGE], {
+    verdicts: [SAMPLE],
+    notifications: [...notifications, ...mail],
+    reports: { alpha: { web: [{ from: 14_000, ms: 36_000, bound: 'at-least' }], cache: [], db: [] } },
+    ...changes,
+  });
 
 test('statements within the tolerances pass', () => expect(judge({})).toEqual([]));
 
@@ -46,8 +42,7 @@ test.each<[string, Partial<SoakStatements>]>([
   ['without an outage', { notifications: [PAGE, { ...PAGE, package: 'db' }, OVER] }],
   ['no critical notification was open', { notifications: [PAGE, { ...OVER, at: 30_000 }] }],
   ['never resolved', { notifications: [PAGE] }],
-  ['35.9 s of downtime', { reportedMs: { alpha: { web: 35_900, cache: 0, db: 0 } } }],
-  ['1.1 s of downtime', { reportedMs: { alpha: { web: 40_000, cache: 1100, db: 0 } } }],
+  ['reports nothing for the outage', { reports: { alpha: { web: [], cache: [], db: [] } } }],
 ])('the violation "%s" is found', (text, changes) => expect(judge(changes)).toEqual([expect.stringContaining(text)]));
 
 test.each<[string, ReceivedNotification[]]>([

@@ -2,9 +2,8 @@
 import { messageHeadline, type NotificationMessage } from '../../src/companion/notify/message.js';
 import { mailSubject } from '../../src/companion/notify/transport/mail.js';
 import type { Availability } from '../../src/render/alarm/service-state.js';
-import { PROBE_EVERY_MS, seconds, SERVICES, type Outage, type Service } from './judge.js';
-
-export const SERVICE_PACKAGES: Record<Service, string> = { haproxy: 'web', redis: 'cache', postgresql: 'db' };
+import { PROBE_EVERY_MS, seconds, SERVICE_PACKAGES, type Outage } from './judge.js';
+import { judgeUptimeReports, type UptimeReports } from './uptime-agreement.js';
 
 /** `isGrouped` marks the messages of the receiver that gets incidents, as a mail receiver does. */
 export type ReceivedNotification = NotificationMessage & { at: number; isGrouped: boolean };
@@ -12,8 +11,7 @@ export type ReceivedNotification = NotificationMessage & { at: number; isGrouped
 export interface SoakStatements {
   verdicts: { at: number; node: string; package: string; state: Availability }[];
   notifications: ReceivedNotification[];
-  /** The downtime according to `baton report`, by node and package. */
-  reportedMs: Record<string, Record<string, number>>;
+  reports: UptimeReports;
 }
 
 /** The slowest monitor runs every 10 s. */
@@ -108,26 +106,11 @@ function incidentViolations(outages: readonly Outage[], { notifications }: SoakS
   ];
 }
 
-function reportViolations(failedRequests: Record<Service, number>, { reportedMs }: SoakStatements): string[] {
-  return Object.entries(reportedMs).flatMap(([node, packages]) =>
-    SERVICES.flatMap((service) => {
-      const [measured, reported] = [downtimeMs(failedRequests[service]), packages[SERVICE_PACKAGES[service]]];
-      if (reported === undefined) return `${node} has no report on ${service}`;
-      if (Math.abs(reported - measured) <= Math.max(measured / 10, 1000)) return [];
-      return `${node} reports ${seconds(reported)} s of downtime for ${service}, but the client measured ${seconds(measured)} s`;
-    }),
-  );
-}
-
-export function judgeAgreement(
-  outages: readonly Outage[],
-  failedRequests: Record<Service, number>,
-  statements: SoakStatements,
-): string[] {
+export function judgeAgreement(outages: readonly Outage[], statements: SoakStatements): string[] {
   return [
     ...verdictViolations(outages, statements),
     ...notificationViolations(outages, statements),
     ...incidentViolations(outages, statements),
-    ...reportViolations(failedRequests, statements),
+    ...judgeUptimeReports(outages, statements.reports),
   ];
 }

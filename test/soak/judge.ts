@@ -2,6 +2,7 @@
 
 export const SERVICES = ['haproxy', 'redis', 'postgresql'] as const;
 export type Service = (typeof SERVICES)[number];
+export const SERVICE_PACKAGES: Record<Service, string> = { haproxy: 'web', redis: 'cache', postgresql: 'db' };
 
 /**
  * The class of a fault.
@@ -69,7 +70,7 @@ export const PROBE_EVERY_MS = 200;
 export const PROBE_TIMEOUT_MS = 1000;
 
 /** HAProxy has a health check, which fails three times 2 s apart. The monitor of a managed unit runs every 10 s. */
-const SERVICE_DETECTION_MS: Record<Service, number> = { haproxy: 7000, redis: 10_000, postgresql: 10_000 };
+export const SERVICE_DETECTION_MS: Record<Service, number> = { haproxy: 7000, redis: 10_000, postgresql: 10_000 };
 /**
  * The time to detect a node failure: the default `nodeTimeout` of 1 s, an election through the arbiter, and the fence
  * agent.

@@ -12,8 +12,8 @@ import type { AvailabilityReport } from '../../src/uptime/report.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { DebianTestSite } from '../deb/site.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
-import { SERVICE_PACKAGES, unresolvedNotifications, type ReceivedNotification } from './agreement.js';
-import { SERVICES, type WriterSample } from './judge.js';
+import { unresolvedNotifications, type ReceivedNotification } from './agreement.js';
+import { SERVICES, type WriterSample, SERVICE_PACKAGES } from './judge.js';
 import { PowerSupply, serveFenceRequests } from './power.js';
 import type { ProbeResult } from './probe-process.js';
 import { SoakRecorder } from './recorder.js';
@@ -122,7 +122,13 @@ export class SoakLab {
         `baton report --json --since ${this.#comparedSince.toISOString().slice(0, 19)}`,
       );
       const { packages } = JSON.parse(text) as AvailabilityReport;
-      statements.reportedMs[machine.name] = Object.fromEntries(packages.map(({ name, outMs }) => [name, outMs]));
+      const wallClockAtZero = Date.now() - this.now();
+      statements.reports[machine.name] = Object.fromEntries(
+        packages.map(({ name, outages }) => [
+          name,
+          outages.map(({ time, ms, bound }) => ({ from: Date.parse(time) - wallClockAtZero, ms, bound })),
+        ]),
+      );
     }
   }
 

@@ -11,7 +11,7 @@ interface LastSuccess {
 
 export class SoakRecorder {
   readonly history: SoakHistory = { faults: [], outages: [], fences: [], writers: [], acknowledged: [], stored: null };
-  readonly statements: SoakStatements = { verdicts: [], notifications: [], reportedMs: {} };
+  readonly statements: SoakStatements = { verdicts: [], notifications: [], reports: {} };
   readonly failedRequests: Record<Service, number> = { haproxy: 0, redis: 0, postgresql: 0 };
   readonly #last = new Map<Service, LastSuccess>();
 

@@ -1,5 +1,5 @@
 /** Formats the result of a soak run. */
-import { downtimeMs, SERVICE_PACKAGES, type SoakStatements } from './agreement.js';
+import { downtimeMs, type SoakStatements } from './agreement.js';
 import {
   outageLimitMs,
   seconds,
@@ -8,6 +8,7 @@ import {
   type SoakHistory,
   type JudgedOutage,
   type SoakVerdict,
+  SERVICE_PACKAGES,
 } from './judge.js';
 
 export function outageText({ from, to, nodeBefore, nodeAfter, bound }: JudgedOutage): string {
@@ -25,13 +26,13 @@ function table(rows: readonly string[][]): string[] {
   );
 }
 
-export function formatDowntime(failedRequests: Record<Service, number>, { reportedMs }: SoakStatements): string {
-  const reports = Object.entries(reportedMs).map(([node, it]) => [
+export function formatDowntime(failedRequests: Record<Service, number>, { reports }: SoakStatements): string {
+  const rows = Object.entries(reports).map(([node, it]) => [
     node,
-    ...SERVICES.map((service) => seconds(it[SERVICE_PACKAGES[service]] ?? NaN)),
+    ...SERVICES.map((service) => seconds(it[SERVICE_PACKAGES[service]]?.reduce((sum, { ms }) => sum + ms, 0) ?? NaN)),
   ]);
   const client = ['client', ...SERVICES.map((service) => seconds(downtimeMs(failedRequests[service])))];
-  return ['Total downtime in seconds:', ...table([['seen by', ...SERVICES], client, ...reports])].join('\n');
+  return ['Total downtime in seconds:', ...table([['seen by', ...SERVICES], client, ...rows])].join('\n');
 }
 
 export function formatSoakReport(

@@ -17,6 +17,7 @@ import { SoakLab } from './lab.js';
 import { parseOptions, type SoakOptions } from './options.js';
 import { outageText, formatDowntime, formatSoakReport } from './report.js';
 import { DEBIAN_PACKAGES, setUpSoakServers } from './setup.js';
+import { mustBeReported } from './uptime-agreement.js';
 
 const printed: string[] = [];
 
@@ -76,7 +77,8 @@ async function soak(lab: SoakLab, options: SoakOptions): Promise<boolean> {
   const { history, failedRequests, statements } = lab.recorder;
   const verdict = judgeSoakRun(history);
   verdict.violations.unshift(...errors);
-  verdict.violations.push(...judgeAgreement(history.outages, failedRequests, statements));
+  verdict.violations.push(...judgeAgreement(history.outages, statements));
+  log(`${history.outages.filter(mustBeReported).length} outages had to be in each node's uptime report.`);
   log(`Finished.\n\n${formatDowntime(failedRequests, statements)}\n\n${formatSoakReport(history, verdict)}`);
   const hasPassed = verdict.violations.length === 0;
   if (!hasPassed || options.logs) {
