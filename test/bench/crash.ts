@@ -14,7 +14,7 @@ const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { ty
 const SETUPS = ['baton', 'track_script', 'track_process', 'highest-priorities'] as const;
 const BUDGET_MS = 1000;
 const SETTLE_MS = 2000;
-/** The kills are spread evenly over this time, which is a multiple of every polling interval. */
+/** Each kill happens at a random moment in its own share of this time, which is a multiple of every polling interval. */
 const PHASES_MS = 2000;
 const DEFAULT_ADVERT_INTERVAL_S = 1;
 
@@ -65,7 +65,7 @@ export const crashBench: Bench = {
     const outagesMs: Partial<Record<Setup, number[]>> = {};
     for (const setup of parseChoiceOption('only', options.only, SETUPS))
       for (let run = 0; run < runs; run++) {
-        const ms = await withWebSite((site) => measureOutage(site, setup, (PHASES_MS * run) / runs));
+        const ms = await withWebSite((site) => measureOutage(site, setup, (PHASES_MS * (run + Math.random())) / runs));
         (outagesMs[setup] ??= []).push(ms);
         log(`${setup}: ${ms.toFixed(0)} ms`);
       }
