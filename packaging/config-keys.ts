@@ -110,9 +110,12 @@ function schemaKeys(schema: z.core.$ZodType, path: string): SchemaKey[] {
   });
 }
 
+/** The plural ending belongs before a range, as in "list of ports from 1 to 65535". */
+const describeList = (element: string): string => `list of ${element.replace(/(?= from \d)|$/, 's')}`;
+
 function describeType(schema: z.core.$ZodType): string {
   const types = [...new Set(acceptedForms(schema).map(describeForm))];
-  if (types.length === 2 && types[1] === `list of ${types[0]}s`) return `${types[0]} (one, or a list)`;
+  if (types.length === 2 && types[1] === describeList(types[0]!)) return `${types[0]} (one, or a list)`;
   return types.includes('command')
     ? types.filter((type) => type !== 'absolute path').join(', or ')
     : types.join(', or ');
@@ -128,7 +131,7 @@ function describeForm({ _zod: { def } }: z.core.$ZodTypes): string {
   const expected = def.error?.({ code: 'custom', input: '', path: [] } as never);
   const text = typeof expected === 'string' ? expected : '';
   if (def.type === 'array')
-    return text.includes('path of a program') ? 'command' : `list of ${describeType(def.element)}s`;
+    return text.includes('path of a program') ? 'command' : describeList(describeType(def.element));
   if (text.startsWith('a URL that')) return 'HTTP or HTTPS URL';
   if (text.startsWith('a name of')) return 'name';
   return text.replace(/^(?:an?|the) /, '').replace(/,? such as .*| \(.*/, '');
