@@ -37,14 +37,18 @@ function lastWordsOf(addresses: readonly string[], family: 4 | 6): number[] {
 
 export function arpFilter(filter: RequestFilter | null): BpfInstruction[] {
   if (filter === null) return [ACCEPT];
+  const loadSenderOfRequest: BpfInstruction[] = [
+    [LOAD_HALF, 0, 0, ARP.operation],
+    ...ifEqual(ARP_REPLY, ACCEPT),
+    [LOAD_WORD, 0, 0, ARP.sender],
+  ];
+  if (filter === 'all-but-probes') return [...loadSenderOfRequest, ...ifEqual(0, DISCARD), ACCEPT];
   const watched = lastWordsOf(filter.watched, 4);
   const targets = lastWordsOf(filter.targets, 4);
   // Each jump passes the tests of the remaining targets, and the `DISCARD` after them.
   const jumpAfter = (index: number): BpfInstruction => [JUMP, 0, 0, 2 * (targets.length - index) - 1];
   return [
-    [LOAD_HALF, 0, 0, ARP.operation],
-    ...ifEqual(ARP_REPLY, ACCEPT),
-    [LOAD_WORD, 0, 0, ARP.sender],
+    ...loadSenderOfRequest,
     ...watched.flatMap((address) => ifEqual(address, ACCEPT)),
     ...targets.flatMap((address, index) => ifEqual(address, jumpAfter(index))),
     DISCARD,
@@ -65,7 +69,7 @@ export function ndpFilter(filter: RequestFilter | null): BpfInstruction[] {
     ...ifEqual(NEIGHBOR_ADVERTISEMENT, ACCEPT),
     ...discardUnless(NEIGHBOR_SOLICITATION),
   ];
-  if (filter === null) return [...neighborDiscovery, ACCEPT];
+  if (filter === null || filter === 'all-but-probes') return [...neighborDiscovery, ACCEPT];
   return [
     ...neighborDiscovery,
     [LOAD_WORD, 0, 0, IPV6.sourceEnd],

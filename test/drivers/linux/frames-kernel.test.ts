@@ -80,6 +80,14 @@ describe.skipIf(!asRoot)('packet sockets and ICMP echo (needs root)', () => {
     expect(await call('heardRequests', filter)).toEqual({ heard: wanted, simulated: wanted });
   });
 
+  it('with too many addresses to list, only the ARP probe is discarded', async () => {
+    pair('eth0', 'eth1');
+    const { heard, simulated } = await call('heardRequests', 'all-but-probes');
+    expect(heard).toEqual(simulated);
+    expect(heard).toHaveLength(9);
+    expect(heard).not.toContain('probe');
+  });
+
   it('without a filter, every request passes', async () => {
     pair('eth0', 'eth1');
     const { heard, simulated } = await call('heardRequests', null);

@@ -13,12 +13,15 @@ import type { Cluster, ClusterNode } from '../../../config/cluster.js';
 import { pingTargetsOf } from '../../configured/routed.js';
 import { decodeArp } from '../../wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, readEtherType } from '../../wire/ethernet.js';
-import { ipFamily } from '../../wire/ip.js';
+import { ipFamily, UNSPECIFIED_V4 } from '../../wire/ip.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import { floatingAddresses, floatingMacs } from '../floating/floating-address.js';
 import { netsByOwnAddress } from '../switch/own-addresses.js';
 
-export interface RequestFilter {
+/** With too many addresses to list, only the ARP probes are discarded. Each standby node sends one for every virtual IP. */
+export type RequestFilter = ListedAddresses | 'all-but-probes';
+
+interface ListedAddresses {
   /** The virtual IPs and this node's addresses. All requests from them pass. */
   watched: string[];
   /** The IPv4 ping targets. Their requests pass if they ask for a watched address or a target, as an announcement does. */
@@ -37,19 +40,22 @@ export function requestFilterOf(cluster: Cluster, self: ClusterNode): RequestFil
     .flatMap(({ net }) => pingTargetsOf(cluster, self.name, net))
     .map(({ address }) => address)
     .filter((address) => ipFamily(address) === 4);
-  return watched.length + targets.length > FILTERED_ADDRESSES_MAX ? null : { watched, targets };
+  return watched.length + targets.length > FILTERED_ADDRESSES_MAX ? 'all-but-probes' : { watched, targets };
 }
 
 /** Returns whether an ARP or IPv6 frame passes. The socket filters of the Linux driver pass at least the same requests. */
 export function passesRequestFilter(filter: RequestFilter | null, frame: Uint8Array): boolean {
   if (filter === null) return true;
-  const { watched, targets } = filter;
   const payload = frame.subarray(ETHERNET_HEADER_LENGTH);
   if (readEtherType(frame) !== ETHERTYPE_ARP) {
+    if (filter === 'all-but-probes') return true;
     const ndp = decodeNdp(payload);
-    return typeof ndp === 'string' || ndp.type !== 'neighbour-solicitation' || watched.includes(ndp.source);
+    return typeof ndp === 'string' || ndp.type !== 'neighbour-solicitation' || filter.watched.includes(ndp.source);
   }
   const arp = decodeArp(payload);
-  if (typeof arp === 'string' || arp.op === 'reply' || watched.includes(arp.spa)) return true;
+  if (typeof arp === 'string' || arp.op === 'reply') return true;
+  if (filter === 'all-but-probes') return arp.spa !== UNSPECIFIED_V4;
+  const { watched, targets } = filter;
+  if (watched.includes(arp.spa)) return true;
   return targets.includes(arp.spa) && (watched.includes(arp.tpa) || targets.includes(arp.tpa));
 }
