@@ -103,6 +103,13 @@ test.each([
     verdict: { is: 'trade-off', kinds: ['blocked-on-two-nodes'] },
   },
   {
+    why: 'it is back on the first while both are blocked',
+    candidate: played({ ...MOVES, 18: 'alpha', 25: 'gamma' }, [[7, 25]]),
+    reference: played({ 0: 'alpha', 12: 'gamma' }, [[7, 12]]),
+    faults: blocksWithRepairOf('beta'),
+    verdict: { is: 'trade-off', kinds: ['blocked-on-two-nodes'] },
+  },
+  {
     why: 'it returns to the first instead, which is not repaired',
     candidate: played({ ...MOVES, 18: 'alpha' }, [[7, 50]]),
     reference: played(MOVES, [[7, 25]]),

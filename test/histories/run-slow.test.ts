@@ -22,14 +22,16 @@ withReleases('a few histories are no worse than with the last release, or than s
 });
 
 withReleases.each([
-  { seed: 64, kind: 'moved-to-worse-node', fault: 'a flapping link moves the package into a firewall' },
-  { seed: 221, kind: 'no-node-serves', fault: 'a node that boots alone never starts the package' },
-])('the judge finds and saves that with 0.8.0, $fault', { tags: 'release' }, ({ seed, kind }) => {
+  { candidate: '0.9.0', against: '0.8.0', seed: 388, kind: 'no-node-serves' },
+  { candidate: '0.9.0', against: '0.8.0', seed: 180, kind: 'stayed-on-worse-node' },
+  { candidate: 'return-once', against: '0.9.0', seed: 26, kind: 'moved-to-worse-node' },
+  { candidate: 'suspended-never-serves', against: '0.9.0', seed: 41, kind: 'stayed-on-worse-node' },
+])('the judge finds and saves $kind with $candidate', { tags: 'release' }, ({ candidate, against, seed, kind }) => {
   const out = directoryForTest('histories');
-  const { status, stdout } = run('--seeds', String(seed), '--candidate', '0.8.0', '--against', '0.7.0', '--out', out);
+  const { status, stdout } = run('--seeds', String(seed), '--candidate', candidate, '--against', against, '--out', out);
   expect(stdout).toContain(`seed ${seed}: ${kind},`);
   expect(status).toBe(1);
-  const file = join(out, `history-${seed}-0.7.0.yaml`);
+  const file = join(out, `history-${seed}-${against}.yaml`);
   expect(parseScenario(readFileSync(file, 'utf8'), file).steps).not.toEqual([]);
 });
 

@@ -86,11 +86,11 @@ function refusedReturns({ history, candidate, reference }: Comparison): Period[]
 const INTERRUPTED_TRIAL_MS: Ms = 30_000;
 
 function interruptedTrials(comparison: Comparison): Period[] {
-  const flaps = comparison.history.faults.filter(isFlap);
+  const faults = comparison.history.faults.filter((fault) => isFlap(fault) || fault.text.startsWith('service-off'));
   return trials(comparison).filter(
     ({ node, fromMs, toMs }) =>
       toMs - fromMs <= INTERRUPTED_TRIAL_MS &&
-      flaps.some((flap) => flap.node === node && flap.fromMs > fromMs && flap.fromMs < fromMs + UNDONE_WITHIN_MS),
+      faults.some((it) => it.node === node && it.fromMs > fromMs && it.fromMs < fromMs + UNDONE_WITHIN_MS),
   );
 }
 
@@ -111,16 +111,27 @@ function movesOffSharedFlaps(comparison: Comparison): Stay[] {
   return hasOnlyCarrier ? movesAfter(comparison, /^switch-/).slice(0, 1) : [];
 }
 
-/** Returns the time for which the package stays blocked after its first move from one blocked node to another. */
-function staysOnSecondBlockedNode({ history, candidate: { stays } }: Comparison): Period[] {
+/**
+ * Returns the time for which the package stays blocked after its first move from one blocked node to another. A later
+ * stay on either node counts only while both are blocked.
+ */
+function staysOnBlockedNodes({ history, candidate: { stays } }: Comparison): Period[] {
   const blocksAt = (node: string | undefined, atMs: Ms): TimedFault[] =>
     history.faults.filter((fault) => fault.node === node && isBlock(fault) && isActiveAt(fault, atMs));
-  const stay = stays.find(({ node, fromMs }, i) =>
+  const index = stays.findIndex(({ node, fromMs }, i) =>
     [stays[i - 1]?.node, node].every((it) => blocksAt(it, fromMs).length > 0),
   );
-  if (stay === undefined) return [];
-  const { node, fromMs, toMs } = stay;
-  return blocksAt(node, fromMs).map(({ repairedMs = Infinity }) => ({ fromMs, toMs: Math.min(toMs, repairedMs) }));
+  if (index === -1) return [];
+  const [first, second] = [stays[index - 1]!, stays[index]!];
+  const whileBlocked = (nodes: string[]): Period => {
+    const repairs = nodes.map((node) =>
+      Math.max(...blocksAt(node, second.fromMs).map(({ repairedMs = Infinity }) => repairedMs)),
+    );
+    return { fromMs: second.fromMs, toMs: Math.min(...repairs) };
+  };
+  const both = [first.node, second.node];
+  const later = stays.slice(index + 1).filter(({ node }) => both.includes(node));
+  return [...clip([second], whileBlocked([second.node])), ...clip(later, whileBlocked(both))];
 }
 
 /** A trade-off with this bound excuses the resets and restarts of a move, but no downtime. */
@@ -156,7 +167,7 @@ export const TRADE_OFFS = {
   },
   'trial-interrupted': {
     reason:
-      'A link that begins to flap during a trial explains the silence of the clients, so the verdict has to wait.',
+      'A link that begins to flap or a service that stops during a trial explains the silence, so the verdict has to wait.',
     boundMs: INTERRUPTED_TRIAL_MS,
     find: interruptedTrials,
   },
@@ -174,7 +185,7 @@ export const TRADE_OFFS = {
   'blocked-on-two-nodes': {
     reason: 'A package whose move has not helped stays, because nothing shows which other node has been repaired.',
     boundMs: Infinity,
-    find: staysOnSecondBlockedNode,
+    find: staysOnBlockedNodes,
   },
 } satisfies Record<string, TradeOff>;
 
