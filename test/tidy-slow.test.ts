@@ -361,6 +361,20 @@ describe('the test kit', () => {
     ]);
   });
 
+  test('a simulator lab comes from the kit or is passed to a scenario run, so that its invariants are checked', () => {
+    const builtByHand = filesWith(
+      /\b(?:new|extends) SimulatorLab\b|\bcreateSimulator\(|\bopenScenarioBackend\('simulator'/,
+    ).filter((path) => /\.build\(/.test(textOf(path)) || !/\b(?:runScenario|simulateFaults)\(/.test(textOf(path)));
+    expect(builtByHand).toEqual([
+      // It tests `build` and `destroy` themselves.
+      'test/drivers/simulator/lab-slow.test.ts',
+      'test/kit/simulator.ts',
+      // These two pass invented facts to a single invariant.
+      'test/simulation/invariant/lossy-links.test.ts',
+      'test/simulation/invariant/no-needless-outage.test.ts',
+    ]);
+  });
+
   test('only the kit has a general function that sleeps until a condition holds', () => {
     const sleepingHelper =
       /^(?:export )?async function (?:until|waitUntil|waitFor|eventually|poll)\b(?:(?!^\}$)[^])*\bsleep\(/m;

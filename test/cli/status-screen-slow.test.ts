@@ -6,8 +6,8 @@ import { ansiColors, noColors } from '../../src/render/text/colors.js';
 import { visibleWidth } from '../../src/render/text/table.js';
 import { wrapProse } from '../../src/render/text/wrap.js';
 import { consoleScenario, numberedPackageConfig } from '../companion/console/network.js';
-import { startSimulatedCluster } from '../companion/console/simulated-page.js';
 import { takeSteps } from '../render/diagnosis/outages.js';
+import { startLab } from '../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta'];
 const PACKAGES = ['web', 'api', 'database', 'mail', 'dns', 'cache', 'queue', 'files'];
@@ -21,7 +21,7 @@ beforeAll(async () => {
     const more = [120, 130, 140].map((host) => ({ address: `10.77.0.${host + i}`, net: 'public' }));
     return [name, numberedPackageConfig(nodes, i, ...more)];
   });
-  const lab = await startSimulatedCluster(consoleScenario(NODES, { packages: Object.fromEntries(packages) }));
+  const lab = await startLab(consoleScenario(NODES, { packages: Object.fromEntries(packages) }));
   const daemonAfter = async (steps: string[]): Promise<DaemonStatus> => {
     await takeSteps(lab, steps);
     const status = structuredClone((await lab.status('alpha'))!);

@@ -1,16 +1,13 @@
 /** Tests a simulated cluster whose packages are batched, and whose reports do not fit in one heartbeat. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { manyPackagesNetwork } from '../bench/network.js';
+import { startLabAtOnce } from '../kit/simulator.js';
 
 const COUNT = 150;
 let evaluatedResults = 0;
-const lab = new SimulatorLab({
-  stepped: (_node, input) => {
-    if ((input.kind === 'check-answered' || input.kind === 'program-changed') && !input.hasMore) evaluatedResults++;
-  },
-});
+let lab: SimulatorLab;
 
 async function runningAfter(ms: number, node: string): Promise<string[]> {
   await lab.runUntil(lab.now() + ms);
@@ -22,12 +19,13 @@ beforeAll(async () => {
   const network = manyPackagesNetwork(COUNT);
   const { packages } = network.cluster as { packages: Record<string, { resources: object[] }> };
   packages['p130']!.resources[1] = { service: { command: ['/bin/sleep', '86400'], restarts: 0 }, reportsWithin: '1h' };
-  await lab.build(network);
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  lab = await startLabAtOnce(network, {
+    stepped: (_node, input) => {
+      if ((input.kind === 'check-answered' || input.kind === 'program-changed') && !input.hasMore) evaluatedResults++;
+    },
+  });
   await lab.runUntil(lab.now() + 5000);
 });
-afterAll(() => lab.destroy());
 
 test('all packages start, and their results are evaluated in a few batches', async () => {
   expect(await runningAfter(0, 'alpha')).toHaveLength(COUNT);

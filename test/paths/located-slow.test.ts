@@ -1,7 +1,7 @@
 /** Runs the cells in the simulator, which can watch every node at every second. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/fault.js';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { liveView } from '../../src/companion/console/view/live.js';
 import type { LinkFaultStatus } from '../../src/core/reporting/link-status.js';
 import { PathSampler, SAMPLE_EACH_MS } from '../../src/daemon/link-history/sampler.js';
@@ -19,16 +19,13 @@ import {
   partsNamed,
   type Cell,
 } from './cells.js';
+import { startLabAtOnce } from '../kit/simulator.js';
 
 async function startMonitor(): Promise<SimulatorLab> {
-  const lab = new SimulatorLab({ seed: 1 });
-  onTestFinished(() => lab.destroy());
   const switches = Object.entries(HOSTS_BY_SWITCH).map(
     ([name, hosts]) => [name, hosts.map((host) => `${host}.eth0`)] as const,
   );
-  await lab.build(monitorScenario({ switches: Object.fromEntries(switches) }));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(monitorScenario({ switches: Object.fromEntries(switches) }), { seed: 1 });
   await lab.runUntil(8000);
   lab.begin();
   return lab;

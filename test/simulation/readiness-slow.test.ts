@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from '../../src/simulation/what-if/reproduce-state.js';
-import { buildWhatIfScenario, createSimulator } from '../../src/simulation/what-if/simulation-run.js';
+import { buildWhatIfScenario } from '../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromStatus } from '../../src/simulation/what-if/situation.js';
 import { sampleSituation } from './what-if/sample.js';
+import { buildLab } from '../kit/simulator.js';
 
 const ROUTED = `
 cluster: edge
@@ -27,8 +28,7 @@ const ELASTIC_IP = ROUTED.replace(
 );
 
 async function start(situation = sampleSituation(ROUTED)) {
-  const lab = createSimulator(1);
-  await lab.build(buildWhatIfScenario(situation, []).scenario);
+  const lab = await buildLab(buildWhatIfScenario(situation, []).scenario);
   for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
   await reproduceClusterState(lab, situation);
   const status = async (node = 'alpha') => (await lab.status(node))!;

@@ -1,13 +1,13 @@
 /** Tests the `nodeTimeout` that `baton doctor` recommends, and the heartbeat gaps from which it does so. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { diagnoseNodeTimeout } from '../../../src/cli/doctor/node-timeout.js';
 import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { DAY_MS } from '../../../src/config/values/duration.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { healthyEvidence } from '../healthy-host.js';
+import { startLab } from '../../kit/simulator.js';
 
 const FILE = `cluster: shop
 key: /k
@@ -46,13 +46,9 @@ test.each([
   ['kill alpha', 2000, false],
   ['freeze alpha', 11_000, false],
 ])('%s for %d ms counts as a pause: %s', async (text, forMs, isPause) => {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario('newcomer-yields'));
   scenario.topology.clients['client']!.probes = [];
-  await lab.build(scenario);
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   await lab.runUntil(2000);
   await lab.injectFault(parseFault(text));
   await lab.runUntil(2000 + forMs);

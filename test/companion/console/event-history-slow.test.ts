@@ -21,7 +21,7 @@ import { timeOfDayAxis } from '../../../src/render/charts/time-axis.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';
-import { startSimulatedCluster } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 
@@ -55,9 +55,7 @@ describe('a series of faults observed from gamma', () => {
   const past = new EventHistory();
 
   beforeAll(async () => {
-    const lab = await startSimulatedCluster(
-      consoleScenario(NODES, { packages: { web: numberedPackageConfig(NODES, 0) } }),
-    );
+    const lab = await startLab(consoleScenario(NODES, { packages: { web: numberedPackageConfig(NODES, 0) } }));
     let processed = 0;
     for (const fault of FAULTS) {
       if (fault !== '') await lab.injectFault(parseFault(fault));

@@ -6,7 +6,8 @@ import { ConnectionPool } from '../../../src/companion/console/connection-pool.j
 import { HTTP_LIMITS } from '../../../src/companion/console/http/limits.js';
 import { countOpen, openConnections } from './connections.js';
 import { consoleScenario } from './network.js';
-import { startSimulatedCluster, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
+import { startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const PATIENTLY = { timeout: 30_000 };
 
@@ -23,7 +24,7 @@ describe('the HTTP server', { timeout: 60_000 }, () => {
   };
 
   beforeAll(async () => {
-    const lab = await startSimulatedCluster(consoleScenario(['alpha', 'beta', 'gamma'], {}));
+    const lab = await startLab(consoleScenario(['alpha', 'beta', 'gamma'], {}));
     await lab.runUntil(1000);
     page = await startSimulatedConsole(lab, 'alpha');
     port = Number(new URL(page.url).port);

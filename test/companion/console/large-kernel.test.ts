@@ -6,7 +6,7 @@
  * @module-tag release
  */
 import { expect, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
 import type { JournalEntry } from '../../../src/core/status.js';
@@ -23,7 +23,8 @@ import {
   WALL_VIEWPORT,
 } from './browser.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';
-import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
+import { startSimulatedConsole } from './simulated-page.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const NODES = Array.from({ length: 16 }, (_, i) => `node${String(i + 1).padStart(2, '0')}`);
 const KINDS = ['web', 'api', 'db', 'mail', 'dns', 'cache', 'queue', 'files'];
@@ -43,17 +44,16 @@ test.skipIf(CHROMIUM_PATH === undefined || SCREENSHOT_FOLDER === undefined)(
     // The "Last failover" tile reads `service` events, which batond records but the simulator does not.
     const serviceEvents: JournalEntry[] = [];
     let watch: PackageAvailabilityLogger | undefined;
-    const lab: SimulatorLab = new SimulatorLab({
+    const scenario = consoleScenario(NODES, { timing: 'calm', switches, packages: Object.fromEntries(packages) });
+    const lab: SimulatorLab = await buildLab(scenario, {
       stepped: (name, input, actions, node) => {
         if (name !== 'node01') return;
         watch ??= new PackageAvailabilityLogger(node);
         serviceEvents.push(...watch.observeStep(lab.network.daemons.get(name)!.now(), input, actions));
       },
     });
-    await startSimulatedCluster(
-      consoleScenario(NODES, { timing: 'calm', switches, packages: Object.fromEntries(packages) }),
-      lab,
-    );
+    for (const node of NODES) await lab.startDaemon(node);
+    lab.begin();
     await lab.runUntil(4000);
     const served = await startSimulatedConsole(lab, 'node01');
     onTestFinished(() => served.close());

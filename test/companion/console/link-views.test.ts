@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { LinkHistory, LinkHistoryPoint, LinkHistoryQuery } from '../../../src/client/link-history.js';
 import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
@@ -13,6 +12,7 @@ import { connectivityByNetwork } from '../../../src/render/text/connectivity.js'
 import { cleanPaths, daemonWithQuality, LOSSY } from '../../render/text/lossy-status.js';
 import { consoleScenario, GATEWAY, MONITOR_HOSTS, monitorScenario, numberedPackageConfig } from './network.js';
 import { snapshotOf } from './simulated-page.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const DEAD = { state: 'dead', lossRatio: 1 } as const;
 const nicsOf = (...hosts: string[]): string[] => hosts.map((host) => `${host}/eth0`);
@@ -25,8 +25,7 @@ function attachmentsOf(hosts: Record<string, string[]>): NonNullable<LinkQuality
 }
 
 async function snapshotWith(scenario: Scenario, quality: Partial<LinkQualityStatus>): Promise<ConsoleSnapshot> {
-  const lab = new SimulatorLab();
-  await lab.build(scenario);
+  const lab = await buildLab(scenario);
   const { status } = daemonWithQuality({ isTesting: false, paths: [], faults: [], ...quality });
   const node = Object.keys(scenario.topology.nodes)[0]!;
   return snapshotOf(lab.clusterOf(node), { ...status, node });

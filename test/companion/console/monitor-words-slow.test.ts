@@ -8,7 +8,8 @@ import type { Alarm } from '../../../src/core/status.js';
 import { alarmWords } from '../../../src/render/alarm/catalog.js';
 import { describeAlarm } from '../../../src/render/alarm/describe.js';
 import { monitorScenario } from './network.js';
-import { snapshotOf, startSimulatedCluster } from './simulated-page.js';
+import { snapshotOf } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const FAILOVER_WORDS =
   /.{0,40}(standby|primary|surrender|fail(s|ed)? ?over|package|quorum|\blease|split brain|virtual IP|moves? |traffic (stays|is still)).{0,40}/gi;
@@ -20,7 +21,7 @@ test.each([
   ['loss 20% client.eth0', 'path loses frames'],
   ['power-off h3', 'h3 is offline'],
 ])('after "%s", the console of a link monitor has no words about failover', async (fault, problem) => {
-  const lab = await startSimulatedCluster(monitorScenario({}, HOSTS));
+  const lab = await startLab(monitorScenario({}, HOSTS));
   await lab.runUntil(3000);
   await lab.injectFault(parseFault(fault));
   await lab.runUntil(25_000);
@@ -41,7 +42,7 @@ test.each([
 });
 
 test('the alarms about the default route and the clock have no words about failover in a link monitor', async () => {
-  const lab = await startSimulatedCluster(monitorScenario({}, HOSTS));
+  const lab = await startLab(monitorScenario({}, HOSTS));
   const [cluster, status] = [lab.clusterOf('h1'), (await lab.status('h1'))!];
   const place = { cluster, self: cluster.nodes[0]! };
   const route = { address: undefined, family: 4, via: ['10.77.0.254'], isLost: true };

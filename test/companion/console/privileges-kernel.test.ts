@@ -11,7 +11,8 @@ import { asRoot } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { consoleScenario } from './network.js';
-import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
+import { startSimulatedConsole } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const PATIENTLY = { timeout: 60_000, interval: 100 };
 
@@ -35,7 +36,7 @@ const pidIn = (listing: string): string => /pid=(\d+)/.exec(listing)?.[1] ?? '';
 
 describe.skipIf(!asRoot)('the HTTP process (needs root)', { timeout: 120_000 }, () => {
   test('it runs as nobody without capabilities, and is restarted after a crash', async () => {
-    const lab = await startSimulatedCluster(consoleScenario(['alpha', 'beta', 'gamma'], {}));
+    const lab = await startLab(consoleScenario(['alpha', 'beta', 'gamma'], {}));
     const page = await startSimulatedConsole(lab, 'alpha');
     onTestFinished(() => page.close());
     expect(page.seen.alarms).toEqual([null]);

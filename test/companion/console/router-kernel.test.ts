@@ -22,7 +22,8 @@ import type {
 } from '../../../src/companion/console/protocol.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { GATEWAY, consoleScenario, numberedPackageConfig } from './network.js';
-import { freePort, startSimulatedCluster, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
+import { freePort, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const MOVE = { kind: 'package-move', name: 'web', by: 'Ann', to: 'beta' };
@@ -32,7 +33,7 @@ let lab: SimulatorLab;
 let page: SimulatedConsole;
 
 beforeAll(async () => {
-  lab = await startSimulatedCluster(consoleScenario(NODES, { packages: { web: numberedPackageConfig(NODES, 0) } }));
+  lab = await startLab(consoleScenario(NODES, { packages: { web: numberedPackageConfig(NODES, 0) } }));
   await lab.runUntil(3000);
   page = await startSimulatedConsole(lab, 'alpha');
 });
@@ -227,7 +228,7 @@ test('the console runs an audit as a separate process, one at a time', async () 
     nets: { public: { targets: [GATEWAY] } },
     nodes: { alpha: { public: { primary: 'eth0', address: '10.77.0.1/24' } } },
   });
-  const lone = await startSimulatedCluster(scenario);
+  const lone = await startLab(scenario);
   await lone.runUntil(2000);
   const one = await startSimulatedConsole(lone, 'alpha', {}, JSON.stringify({ key: '/k', ...scenario.cluster }));
   onTestFinished(() => one.close());

@@ -4,7 +4,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readAssets } from '../../../src/companion/console/assets.js';
 import { ROUTES, type Route } from '../../../src/companion/console/router.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';
-import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
+import { startSimulatedConsole } from './simulated-page.js';
+import { startLab } from '../../kit/simulator.js';
 
 const PAGE = 'docs/reference/http-routes.md';
 const TABLE = /^\| Route .*\n(?:\|.*\n)*/m;
@@ -37,7 +38,7 @@ async function attempt(url: string, token: string | null, route: string, body?: 
 
 test('the manual shows what each token can do on every HTTP route', { timeout: 120_000 }, async () => {
   const packages = { web: numberedPackageConfig(NODES, 0) };
-  const lab = await startSimulatedCluster(consoleScenario(NODES, { packages }));
+  const lab = await startLab(consoleScenario(NODES, { packages }));
   await lab.runUntil(3000);
   const clients: [url: string, token: string | null][] = [];
   for (const control of [false, true]) {

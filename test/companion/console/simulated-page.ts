@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Control } from '../../../src/client/control.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { Cluster } from '../../../src/config/cluster.js';
@@ -22,20 +22,9 @@ import { networkSnapshot } from '../../../src/companion/console/wiring.js';
 import type { AccessLevel } from '../../../src/companion/console/protocol.js';
 import { ControlServer } from '../../../src/daemon/control/control-server.js';
 import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
-import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-
-export async function startSimulatedCluster(
-  scenario: Scenario,
-  lab: SimulatorLab = new SimulatorLab(),
-): Promise<SimulatorLab> {
-  await lab.build(scenario);
-  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
-  lab.begin();
-  return lab;
-}
 
 /** Returns what the console draws from this status, without the details of other nodes. */
 export function snapshotOf(cluster: Cluster, status: NodeStatus): ConsoleSnapshot {

@@ -4,7 +4,7 @@
  * ahead, while the state machines' own clocks do not.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { NoDaemon } from '../../../src/client/control.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
@@ -16,6 +16,7 @@ import { belongsInUptimeLog, type UptimeLogEntry } from '../../../src/uptime/upt
 import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { UptimeExchange } from '../../../src/uptime/exchange.js';
+import { buildLab } from '../../kit/simulator.js';
 
 /** The wall-clock time at which the simulation starts, a Monday at noon. */
 export const SIMULATION_START = Date.parse('2026-06-01T12:00:00Z');
@@ -23,7 +24,7 @@ export const SIMULATION_START = Date.parse('2026-06-01T12:00:00Z');
 const IDLE_AFTER_MS = 1500;
 
 export class SimulatedCluster {
-  readonly lab: SimulatorLab;
+  lab!: SimulatorLab;
   readonly journals: Record<string, JournalLine[]> = {};
   /** How far each node's wall clock is ahead, by node name. */
   readonly skewMs: Record<string, number> = {};
@@ -38,8 +39,10 @@ export class SimulatedCluster {
   #asking = 0;
   #pids = 0;
 
-  constructor() {
-    this.lab = new SimulatorLab({
+  private constructor() {}
+
+  async #build(scenario: Scenario): Promise<void> {
+    this.lab = await buildLab(scenario, {
       stepped: (name, input, actions, node) => {
         if (!this.#watches.has(node)) {
           const aliveAt = this.#aliveAt.get(name);
@@ -72,7 +75,7 @@ export class SimulatedCluster {
 
   static async start(scenario: Scenario): Promise<SimulatedCluster> {
     const cluster = new SimulatedCluster();
-    await cluster.lab.build(scenario);
+    await cluster.#build(scenario);
     for (const node of Object.keys(scenario.topology.nodes)) await cluster.lab.startDaemon(node);
     await cluster.lab.runUntil(cluster.lab.now() + 2500);
     cluster.lab.begin();

@@ -4,8 +4,8 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incidents.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
 import { takeSteps } from '../../render/diagnosis/outages.js';
-import { startSimulatedCluster } from '../console/simulated-page.js';
 import { SimulatedNotifiers, type NotifierClass, type TimedMessage } from './simulated-delivery.js';
+import { startLab } from '../../kit/simulator.js';
 
 export class Mailbox {
   readonly lab: SimulatorLab;
@@ -18,7 +18,7 @@ export class Mailbox {
 
   /** Starts the cluster, and discards the messages about its start. */
   static async open(scenario: Scenario, version?: NotifierClass): Promise<Mailbox> {
-    const lab = await startSimulatedCluster(scenario);
+    const lab = await startLab(scenario);
     const mailbox = new Mailbox(lab, new SimulatedNotifiers(lab, Object.keys(scenario.topology.nodes), version));
     await mailbox.after(['wait 4', 'quiet']);
     for (const messages of Object.values(mailbox.notifiers.delivered)) messages.length = 0;

@@ -1,8 +1,8 @@
 /** Starts simulated clusters with default timing, for the tests of who votes and who serves. */
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
+import { startLabAtOnce } from '../../kit/simulator.js';
 
 export const VIP = '10.77.0.100';
 const CLUSTERS = {
@@ -18,14 +18,10 @@ export type Kind = keyof typeof CLUSTERS;
 
 /** Starts a cluster, in which alpha is elected, and moves the package to beta. */
 export async function start(kind: Kind, keys: object = {}, more: Partial<StrategyClusterSpec> = {}) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const packages = { web: { addresses: [VIP], ...keys } };
   const clients = { client: { switch: 'left', addresses: ['10.77.0.50/24'], probes: [VIP] } };
   const spec = { ...CLUSTERS[kind], timing: {}, target: true, packages, clients, ...more };
-  await lab.build(buildClusterFromSpec('standby-loss', spec).scenario);
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(buildClusterFromSpec('standby-loss', spec).scenario);
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   const membership = async (node = 'beta') => (await lab.status(node))!.membership!;
   const gaps = () => lab.network.clients.get('client')!.probes[0]?.report().gaps ?? [];

@@ -3,21 +3,19 @@
  * coordinator has died.
  */
 import { expect, it } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { PackageStatus } from '../../../src/core/status.js';
+import { startLab } from '../../kit/simulator.js';
 
 async function webOn(lab: SimulatorLab, node: string): Promise<PackageStatus | undefined> {
   return (await lab.status(node))?.packages.find(({ name }) => name === 'web');
 }
 
 it('every node still reports why a package moved after the coordinator died and the other nodes restarted', async () => {
-  const lab = new SimulatorLab({ seed: 1 });
   const scenario = loadScenario('node-off-three');
-  await lab.build(scenario);
-  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario, { seed: 1 });
   await lab.runUntil(3000);
   const { coordinator } = (await lab.status('alpha'))!.membership!;
   const others = ['alpha', 'beta', 'gamma'].filter((node) => node !== coordinator);

@@ -1,9 +1,9 @@
 /** Tests a package with a virtual IP on each of several networks, some of which are down. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../src/render/alarm/service-state.js';
 import { loadScenario } from '../../../src/simulation/load.js';
+import { startLab } from '../../kit/simulator.js';
 
 const STAFF_ADDRESS = '10.10.0.53';
 const STUDENTS_DOWN = ['cut alpha.eth1', 'cut beta.eth1', 'cut gamma.eth1'];
@@ -15,13 +15,9 @@ interface ClusterKeys {
 }
 
 async function start(edit?: (cluster: ClusterKeys) => void) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario(`${import.meta.dirname}/several-subnets.yaml`));
   edit?.(scenario.cluster as unknown as ClusterKeys);
-  await lab.build(scenario);
-  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   /** Plays faults, repairs (with a leading minus) and waits in seconds. */
   const play = async (...steps: (string | number)[]): Promise<void> => {
     for (const step of steps) {

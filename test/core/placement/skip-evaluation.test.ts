@@ -1,21 +1,19 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { beforeAll, describe, expect, it } from 'vitest';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Node } from '../../../src/core/node.js';
 import { scaleNetwork } from '../../bench/network.js';
+import { startLabAtOnce } from '../../kit/simulator.js';
 
 describe('an idle coordinator', () => {
-  const lab = new SimulatorLab({});
+  let lab: SimulatorLab;
   let node: Node;
 
   beforeAll(async () => {
-    await lab.build(scaleNetwork(3));
-    for (const daemon of lab.network.daemons.values()) daemon.start();
-    lab.begin();
+    lab = await startLabAtOnce(scaleNetwork(3));
     await lab.runUntil(20_000);
     const nodes = [...lab.network.daemons.values()].map((daemon) => daemon.node!);
     node = nodes.find(({ state }) => state.membership.election.role === 'coordinator')!;
   });
-  afterAll(() => lab.destroy());
 
   const wake = (): void => void node.step(node.state.membership.now, { kind: 'woke' });
   const staysIdle = (): boolean => {

@@ -1,10 +1,10 @@
 /** Tests the reachability probes and the moves that follow from them on simulated clusters with default timing. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../../src/core/action.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { floatingAddresses, plainNetwork, takeoverNetwork } from '../../bench/network.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const ADDRESS = { address: VIP, net: 'public' };
@@ -19,12 +19,10 @@ function network(keys: object = {}, nodes = ['alpha', 'beta']) {
 
 async function start(scenario: Scenario, { faultAtStart = '', isIdle = false } = {}) {
   const probes: Action[] = [];
-  const lab = new SimulatorLab({
+  const lab = await buildLab(scenario, {
     stepped: (_node, _input, actions) =>
       probes.push(...actions.filter((it) => it.kind === 'ping-from' || (it.kind === 'run-check' && it.id < 0))),
   });
-  onTestFinished(() => lab.destroy());
-  await lab.build(scenario);
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   const inject = (fault: string) => lab.injectFault(parseFault(fault));
   const heal = (fault: string) => lab.clearFault(parseFault(fault));

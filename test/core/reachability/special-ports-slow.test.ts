@@ -1,20 +1,18 @@
 /** Tests ports that belong to one call, and UDP ports that need not reply, with the simulator's clients. */
-import { expect, onTestFinished, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { expect, test } from 'vitest';
 import { parseScenario } from '../../../src/simulation/load.js';
 import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING } from '../../matrix/sites.js';
 import { takeSteps } from '../../render/diagnosis/outages.js';
+import { startLabAtOnce } from '../../kit/simulator.js';
 
 const use = (port: string, every = '500ms') => `use-port client ${VIRTUAL_IP} ${port} ${every}`;
 
 /** The package has a check of port 80. The faults are active from the start. */
 async function start(ports: (string | number)[] | undefined, ...faults: string[]) {
   const keys = scenarioKeysOf({ nics: ['eth0'], settings: { cluster: { timing: VM_TIMING }, package: { ports } } });
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify({ title: 'ports', ...keys, steps: [], until: '1s' }), 'ports.yaml'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(
+    parseScenario(JSON.stringify({ title: 'ports', ...keys, steps: [], until: '1s' }), 'ports.yaml'),
+  );
   await takeSteps(lab, [...faults, 'wait 14']);
   return {
     play: (...steps: string[]) => takeSteps(lab, steps),

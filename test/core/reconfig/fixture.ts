@@ -1,8 +1,6 @@
 /** The default nodes of the fixture: a simulated cluster that accepts configuration changes and checks all invariants. */
-import { expect, onTestFinished } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { SimulatedClusterView } from '../../../src/simulation/invariant/scene.js';
 import { parseFault, scenarioSchema } from '../../../drivers/scenario/scenario.js';
+import { buildLab } from '../../kit/simulator.js';
 
 export const THREE_NODES = ['alpha', 'beta', 'gamma'];
 const ALL = [...THREE_NODES, 'delta'];
@@ -71,12 +69,7 @@ export async function createChangeFixture(
     steps: [],
     until: '1s',
   });
-  const lab = new SimulatorLab();
-  if (record !== '') lab.record(record);
-  await lab.build({ ...scenario, name: 'change' });
-  const violated: string[] = [];
-  new SimulatedClusterView(lab, (name, text) => violated.push(`${name}: ${text}`));
-  onTestFinished(() => expect(violated).toEqual([]));
+  const lab = await buildLab({ ...scenario, name: 'change' }, { checksLiveness: true, recordTo: record });
   for (const node of started) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 4000);
   lab.begin();

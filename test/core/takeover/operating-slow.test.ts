@@ -10,6 +10,7 @@ import {
   startProgramLab,
   serviceResource,
 } from './program-lab.js';
+import { allowViolation } from '../../kit/simulator.js';
 
 const DB = { exclusive: true, resources: [filesystemResource(), ADDRESS, execResource('db')] };
 
@@ -102,6 +103,7 @@ describe('maintenance', () => {
   test.each(['alpha', 'beta'])(
     'K1, K2: during maintenance %s keeps serving while all daemons stop and start, and is neither fenced nor reset',
     async (holder) => {
+      allowViolation('S6', 'In maintenance mode, a daemon that stops must leave its virtual IP in place.');
       const { topology, file } = withFenceAgents('power');
       const it = await startProgramLab(
         { ...DB, onLeaseLoss: 'reboot' },
@@ -110,7 +112,11 @@ describe('maintenance', () => {
       await it.operate(`package move web --to ${holder}`);
       it.commands();
       const seen = new Set<string | null>();
-      it.lab.watcher.onLooked = () => seen.add(it.holder());
+      const checkInvariants = it.lab.watcher.onLooked;
+      it.lab.watcher.onLooked = () => {
+        checkInvariants();
+        seen.add(it.holder());
+      };
       expect((await it.operate('cluster halt --keep-packages')).code).toBe(0);
       await it.strike(`stop ${holder}`);
       await it.wait(4000);

@@ -1,9 +1,9 @@
 /** Simulates three nodes with one package of programs, and records the commands that their process supervisors run. */
 import { expect } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { RunProgramAction } from '../../../src/core/action.js';
 import { buildClusterFromSpec } from '../../../src/simulation/explorer/aim/fixture.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
+import { buildLab } from '../../kit/simulator.js';
 
 export const NODES = ['alpha', 'beta', 'gamma'];
 export const ADDRESS = { address: '10.77.0.100', net: 'public' };
@@ -35,19 +35,21 @@ export async function startProgramLab(web: object, extraSetup = {}) {
     packages,
     ...extraSetup,
   });
-  const lab = new SimulatorLab();
-  await lab.build(scenario);
+  const lab = await buildLab(scenario);
   lab.network.sim.storage.onHarm = (text) => expect.fail(text);
   const ran: (RunProgramAction & { node: string; hasAddress: boolean; answers: boolean })[] = [];
   for (const node of NODES) {
     const host = lab.network.hosts.get(node)!;
-    host.keeper.onRun = (action) =>
+    const checkInvariants = host.keeper.onRun;
+    host.keeper.onRun = (action) => {
+      checkInvariants(action);
       ran.push({
         ...action,
         node,
         hasAddress: host.owns(ADDRESS.address),
         answers: host.gate.allowsAddress(ADDRESS.address),
       });
+    };
     await lab.startDaemon(node);
   }
   lab.begin();

@@ -1,10 +1,10 @@
 /** Tests a pair without a quorum behind switches that answer ARP themselves, limit its rate, or cut a node off. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { parseScenario } from '../../../src/simulation/load.js';
+import { buildLab } from '../../kit/simulator.js';
 
 interface Options {
   addresses?: string[];
@@ -37,9 +37,7 @@ async function start({ addresses = ['10.77.0.100'], before = [], net = {}, hasSt
     steps: [{ at: '0s', say: 'the test injects the faults' }],
     until: '1s',
   };
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify(file), 'pair.yaml'));
+  const lab = await buildLab(parseScenario(JSON.stringify(file), 'pair.yaml'));
   /** Plays faults, repairs (which begin with a minus sign) and waits in seconds. */
   const play = async (...steps: (string | number)[]) => {
     for (const step of steps) {

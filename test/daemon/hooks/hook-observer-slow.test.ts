@@ -1,7 +1,7 @@
 /** Follows the states that hooks receive through faults of a simulated cluster. */
 import { expect, test } from 'vitest';
 import type { Fault } from '../../../drivers/scenario/fault.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { HookState } from '../../../src/config/model/hook.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type { LocalPackageState } from '../../../src/core/environment.js';
@@ -9,6 +9,7 @@ import type { ObservedNode } from '../../../src/daemon/hooks/hook-state.js';
 import type { Node } from '../../../src/core/node.js';
 import { HookObserver } from '../../../src/daemon/hooks/hook-observer.js';
 import { plainNetwork } from '../../bench/network.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const web = {
@@ -32,14 +33,13 @@ async function startCluster(keepalivedPackages: string[] = []) {
       },
       keepalivedPackages,
     );
-  const lab: SimulatorLab = new SimulatorLab({
+  const lab: SimulatorLab = await buildLab(plainNetwork(NODES, [], { packages: { web } }), {
     stepped: (name, _, actions, node) => {
       if (!observers.has(node)) observers.set(node, observe(name, node));
       observers.get(node)!.observeStep(lab.now(), actions);
       if (actions.some(({ kind }) => kind === 'exit')) observers.get(node)!.finish();
     },
   });
-  await lab.build(plainNetwork(NODES, [], { packages: { web } }));
   for (const name of NODES) await lab.startDaemon(name);
   lab.begin();
   const told = async (afterMs = 6000): Promise<string[]> => {

@@ -4,6 +4,7 @@ import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { parseScenario } from '../../../src/simulation/load.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { startLab } from '../../kit/simulator.js';
 
 const TEXT = `
 title: two nodes, two switches
@@ -39,10 +40,7 @@ async function traceOf(seed: number): Promise<string> {
 }
 
 async function built(changed: Partial<Scenario> = {}): Promise<SimulatorLab> {
-  const lab = new SimulatorLab();
-  await lab.build({ ...SCENARIO, ...changed });
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab({ ...SCENARIO, ...changed });
   await lab.runUntil(500);
   return lab;
 }

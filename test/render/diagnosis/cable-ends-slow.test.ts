@@ -6,14 +6,14 @@ import type { NodeStatus } from '../../../src/core/status.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { consoleScenario, numberedPackageConfig } from '../../companion/console/network.js';
-import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
 import { takeSteps } from './outages.js';
+import { startLab } from '../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta'];
 const CUT = ['cut alpha.hb0', 'cut beta.hb0'];
 
 async function statusAfter(steps: string[]): Promise<NodeStatus> {
-  const lab = await startSimulatedCluster(
+  const lab = await startLab(
     consoleScenario(NODES, { quorum: 'none', packages: { web: numberedPackageConfig(NODES, 0) } }),
   );
   await takeSteps(lab, ['wait 4', ...steps, 'wait 6']);

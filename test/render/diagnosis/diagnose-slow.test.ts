@@ -6,7 +6,6 @@ import { describeAlarms } from '../../../src/render/alarm/describe.js';
 import { diagnose, factsOf, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
-import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
 import {
   ADDRESS,
   expectAdvice,
@@ -17,9 +16,10 @@ import {
   takeSteps,
   WITH_PROGRAM,
 } from './outages.js';
+import { startLab } from '../../kit/simulator.js';
 
 async function labAfter(steps: string[], web?: object, others?: object): Promise<SimulatorLab> {
-  const lab = await startSimulatedCluster(outageScenario(web, others));
+  const lab = await startLab(outageScenario(web, others));
   await takeSteps(lab, ['wait 4', ...steps, 'wait 6']);
   return lab;
 }

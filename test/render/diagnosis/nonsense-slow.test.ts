@@ -8,8 +8,8 @@ import { serviceStates } from '../../../src/render/alarm/service-state.js';
 import { diagnose, factsOf } from '../../../src/render/diagnosis/diagnose.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
-import { startSimulatedCluster } from '../../companion/console/simulated-page.js';
 import { NODES, OUTAGES, outageScenario, takeSteps, WITH_PROGRAM, type Outage } from './outages.js';
+import { startLab } from '../../kit/simulator.js';
 
 type Case = Pick<Outage, 'title' | 'steps' | 'web'> & { others?: object };
 
@@ -105,7 +105,7 @@ function conclusions(status: NodeStatus, peerReports: NodeStatus[]): string[] {
 }
 
 async function run({ steps, web, others }: Case, names: Record<string, string>): Promise<Result> {
-  const lab = await startSimulatedCluster(rename(outageScenario(web, others), names));
+  const lab = await startLab(rename(outageScenario(web, others), names));
   await takeSteps(lab, rename(['wait 4', ...steps, 'wait 6'], names));
   const statuses = await Promise.all(rename(NODES, names).map((node) => lab.status(node)));
   return {

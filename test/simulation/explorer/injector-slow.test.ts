@@ -6,11 +6,12 @@
  */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { NodePlaceholderAssignment } from '../../../src/simulation/explorer/role-assignment.js';
 import { ANY_RUNNING_NODE } from '../../../src/simulation/explorer/fault-kinds.js';
 import { FaultInjector } from '../../../src/simulation/explorer/injector.js';
 import { generateCluster, type GeneratedCluster } from '../../../src/simulation/explorer/topology.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const seeds: GeneratedCluster[] = [];
 
@@ -28,8 +29,7 @@ async function fencedCluster(): Promise<{ lab: SimulatorLab; striker: FaultInjec
     ({ nodes, scenario: { topology, later } }) =>
       nodes.length > 1 && topology.fences['pdu']?.shuts === 'power' && Object.keys(later).length > 0,
   );
-  const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(generated.scenario);
+  const lab = await buildLab(generated.scenario, { seed: 1 });
   const striker = new FaultInjector(lab, generated, new NodePlaceholderAssignment(lab, generated));
   const close = (): void => void lab.network.fences.get('pdu')!.act('off', 'alpha');
   close();
@@ -50,7 +50,6 @@ test('a fenced node that no peer can unfence is powered on manually, and can be 
   expect(powered()).toBe(true);
   one.close();
   expect(powered()).toBe(false);
-  await one.lab.destroy();
 });
 
 test('the fault injector runs an operator command on a node that is up', async () => {
@@ -59,17 +58,15 @@ test('the fault injector runs an operator command on a node that is up', async (
   await lab.runUntil(1000);
   await striker.inject({ at: 0, do: 'command', node: ANY_RUNNING_NODE, command: 'node unfence alpha' });
   expect(striker.acts).toMatchObject([{ ask: 'beta: node unfence alpha' }]);
-  await lab.destroy();
 });
 
 test('a powered-off node gets the new configuration file only if the fault sets evenIfOff', async () => {
-  const { lab, striker } = await fencedCluster();
+  const { striker } = await fencedCluster();
   const injection = { at: 0, do: 'inflict', fault: 'new-file alpha', healAfterMs: null } as const;
   await striker.inject(injection);
   expect(striker.acts).toEqual([]);
   await striker.inject({ ...injection, evenIfOff: true });
   expect(striker.acts).toMatchObject([{ fault: 'new-file alpha' }]);
-  await lab.destroy();
 });
 
 test('a simulated operator confirms that a powered-off node is fenced if no fence agent can fence it', async () => {
@@ -77,8 +74,7 @@ test('a simulated operator confirms that a powered-off node is fenced if no fenc
     ({ nodes, packages, hasArbiter, scenario: { topology, cluster } }) =>
       nodes.length === 3 && packages.length === 1 && !hasArbiter && topology.fences['pdu']?.shuts === 'power' && cluster['fence'] === 'none', // prettier-ignore
   );
-  const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(generated.scenario);
+  const lab = await buildLab(generated.scenario, { seed: 1 });
   const striker = new FaultInjector(lab, generated, new NodePlaceholderAssignment(lab, generated));
   lab.network.fences.get('pdu')!.fault = { how: 'hang' };
   for (const name of generated.nodes) await lab.startDaemon(name);
@@ -97,7 +93,6 @@ test('a simulated operator confirms that a powered-off node is fenced if no fenc
   expect(lab.currentOwner(address)).not.toBe(null);
   await striker.confirmFencedManually([holder]);
   expect(operatorRequests()).toHaveLength(1);
-  await lab.destroy();
 });
 
 test('the ports of a fenced node are reopened manually when the other node has lost its state and cannot be elected', () => {

@@ -1,9 +1,10 @@
 /** Tests which losses the explorer may inject while the remaining nodes can still recover without an operator. */
 import { describe, expect, it, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
 import { isSafeToInjectDiskLoss, wouldSurvivorsLoseMajority } from '../../../src/simulation/explorer/losses.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const FOUR = ['alpha', 'beta', 'delta', 'gamma'];
 const THREE = ['alpha', 'beta', 'gamma'];
@@ -34,8 +35,7 @@ describe('V1: a coordinator makes voters of nodes that later die, and omits a no
 
 async function formed(ground: StrategyClusterSpec): Promise<{ lab: SimulatorLab; leader: string; others: string[] }> {
   const { scenario, nodes } = buildClusterFromSpec('losses', ground);
-  const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(scenario);
+  const lab = await buildLab(scenario, { seed: 1 });
   for (const name of nodes) await lab.startDaemon(name);
   await lab.runUntil(5000);
   const leads = (name: string): boolean =>
@@ -56,12 +56,10 @@ test("V1: while the third node is being removed, the fault generator does not wi
   await lab.runUntil(lab.now() + 100);
   expect(voters()).toBe(3);
   expect(isSafeToInjectDiskLoss(lab.network, second)).toBe(false);
-  await lab.destroy();
 });
 
 test("with `quorum: none`, the fault generator may wipe the disk of the coordinator's peer, but not the coordinator's", async () => {
   const { lab, leader, others } = await formed({ nodes: 2, file: { quorum: 'none' } });
   expect(isSafeToInjectDiskLoss(lab.network, others[0]!)).toBe(true);
   expect(isSafeToInjectDiskLoss(lab.network, leader)).toBe(false);
-  await lab.destroy();
 });

@@ -1,9 +1,8 @@
 /** Tests which nodes must recover without an operator after a history of faults and commands. */
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
-import { SimulatedClusterView } from '../../../src/simulation/invariant/scene.js';
+import { buildClusterView } from '../../kit/simulator.js';
 
 const TIMING = { poll: '1s', heartbeat: '120ms', nodeTimeout: '600ms', margin: '30ms' };
 const THREE = { nodes: 3 };
@@ -18,9 +17,7 @@ type Step = number | string;
 
 async function mustRecover(spec: StrategyClusterSpec, steps: Step[], survivors: string): Promise<boolean> {
   const { scenario, nodes } = buildClusterFromSpec('history', { ...spec, timing: TIMING });
-  const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(scenario);
-  const { voterHistory } = new SimulatedClusterView(lab, () => {}, { splitBrainOnly: true });
+  const { lab, voterHistory } = await buildClusterView(scenario, { seed: 1 });
   for (const name of nodes) await lab.startDaemon(name);
   for (const step of [1000, ...steps]) {
     if (typeof step === 'number') await lab.runUntil(lab.now() + step);

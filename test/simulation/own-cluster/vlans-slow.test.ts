@@ -11,6 +11,7 @@ import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.j
 import { faultsToReproduce } from '../../../src/simulation/what-if/reproduce-state.js';
 import { whatIfInputFromConfig, whatIfInputFromStatus } from '../../../src/simulation/what-if/situation.js';
 import { PAIR, scenarioFor } from './fixture.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const FILE = PAIR.replaceAll('eno1.20', 'bond0.10').replaceAll('eno2', 'bond0.20');
 
@@ -67,8 +68,7 @@ test('a client in another VLAN is not served, and the kernel lab skips VLANs', a
 });
 
 test("what-if models the live cluster's bond once, and a port that lacks one VLAN", async () => {
-  const lab = new SimulatorLab();
-  await lab.build(bonded([]));
+  const lab = await buildLab(bonded([]));
   for (const node of ['lb-01', 'lb-02']) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 4000);
   const live = async () => whatIfInputFromStatus(FILE, 'cluster.yaml', (await lab.status('lb-01'))!);

@@ -6,7 +6,6 @@
  * @module-tag release
  */
 import { describe, expect, it } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { colorizerFor } from '../../../src/render/text/colors.js';
 import { formatWhatIfPrediction } from '../../../src/cli/output/prediction-text.js';
 import { noHealthyStandbyWarnings } from '../../../src/render/diagnosis/standby-findings.js';
@@ -19,6 +18,7 @@ import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/sim
 import { runAuditCase } from '../../../src/simulation/what-if/audit-case.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { sampleSituation } from './sample.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const ADDRESS = '10.77.0.100';
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -39,9 +39,8 @@ packages: { web: { ${keys}, resources: [${programs}{ address: ${ADDRESS}, net: p
 
 /** Runs a cluster through these faults, collects all predictions, and then really cuts the active node's power. */
 async function compare(file: string, faults: readonly string[], waitMs = 3000) {
-  const lab = new SimulatorLab({ seed: 7 });
   const wait = (ms: number) => lab.runUntil(lab.now() + ms);
-  await lab.build(buildWhatIfScenario(sampleSituation(file), []).scenario);
+  const lab = await buildLab(buildWhatIfScenario(sampleSituation(file), []).scenario, { seed: 7 });
   for (const node of NODES) await lab.startDaemon(node);
   await wait(4000);
   for (const fault of faults) {
@@ -53,7 +52,6 @@ async function compare(file: string, faults: readonly string[], waitMs = 3000) {
   await lab.injectFault(parseFault(`power-off ${holder}`));
   await wait(8000);
   const real = lab.currentOwner(ADDRESS);
-  await lab.destroy();
   const live = whatIfInputFromStatus(file, 'cluster.yaml', status);
   return { real, warning: noHealthyStandbyWarnings(status.packages[0]!).join(), ...(await forecast(live, holder)) };
 }

@@ -5,11 +5,12 @@ import { listComponents } from '../../../src/simulation/what-if/components.js';
 import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
 import { buildSimulationModel } from '../../../src/simulation/what-if/model.js';
 import { reproduceClusterState } from '../../../src/simulation/what-if/reproduce-state.js';
-import { buildWhatIfScenario, createSimulator } from '../../../src/simulation/what-if/simulation-run.js';
+import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
 import { validateUserFault } from '../../../src/simulation/what-if/user-faults.js';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { sampleSituation } from './sample.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const ROUTED = `
 cluster: edge
@@ -104,8 +105,7 @@ describe('what-if and audit with a provider', () => {
   });
 
   it('a failover leaves the package down if the status shows that the API is failing', async () => {
-    const lab = createSimulator(1);
-    await lab.build(buildWhatIfScenario(cloud, []).scenario);
+    const lab = await buildLab(buildWhatIfScenario(cloud, []).scenario);
     for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
     await reproduceClusterState(lab, cloud);
     await lab.injectFault({ fault: 'provider-fail' });

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
@@ -7,6 +6,7 @@ import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/sim
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { FaultError, SimulationError } from '../../../src/simulation/what-if/fault-error.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
+import { buildLab } from '../../kit/simulator.js';
 
 const ask = (at: WhatIfClusterInput, ...faults: string[]) =>
   predictFaultImpact(
@@ -21,15 +21,13 @@ async function liveSituation(
   commands: readonly string[][] = [],
   noRelays: string[] = [],
 ): Promise<WhatIfClusterInput> {
-  const lab = new SimulatorLab({ seed: 7 });
-  await lab.build(buildWhatIfScenario({ ...sampleSituation(), noRelays }, []).scenario);
+  const lab = await buildLab(buildWhatIfScenario({ ...sampleSituation(), noRelays }, []).scenario, { seed: 7 });
   for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 5000);
   for (const command of commands) expect(await lab.runCommand('beta', command)).toMatchObject({ code: 0 });
   for (const existingFault of existingFaults) await lab.injectFault(parseFault(existingFault));
   await lab.runUntil(lab.now() + 5000);
   const status = (await lab.status('beta'))!;
-  await lab.destroy();
   return whatIfInputFromStatus(TWO_SWITCH_CONFIG, 'cluster.yaml', status);
 }
 

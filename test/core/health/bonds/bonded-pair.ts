@@ -1,12 +1,12 @@
 /** Runs the pair of a bond scenario in the simulator, with the default timing. */
-import { onTestFinished } from 'vitest';
 import type { Scenario } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { Frame } from '../../../../drivers/simulator/wire.js';
 import { POLL_HMAC_LENGTH } from '../../../../src/core/wire/poll.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { takeSteps } from '../../../render/diagnosis/outages.js';
+import { buildLab } from '../../../kit/simulator.js';
 
 export type Step = string | ((lab: SimulatorLab) => void);
 
@@ -68,13 +68,11 @@ interface Options {
 }
 
 export async function startBondedPair(name: string, { net = {}, before = [], bond = {}, edit }: Options = {}) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario(name));
   Object.assign((scenario.cluster['nets'] as { public: object }).public, net);
   for (const { bond0 } of Object.values(scenario.topology.lags)) Object.assign(bond0!, bond);
   edit?.(scenario);
-  await lab.build(scenario);
+  const lab = await buildLab(scenario);
   async function play(...steps: Step[]) {
     for (const step of steps) {
       if (typeof step === 'string') await takeSteps(lab, [step]);

@@ -1,23 +1,19 @@
 /** Plays faults and repairs on a pair with a heartbeat cable, and checks that the verdicts follow the evidence. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import { scenarioText, SITES, VIRTUAL_IP } from '../../../matrix/sites.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const ROUTER = 'client-off router';
 
 /** A step is a fault, its repair with a leading dash, or a wait in seconds. */
 async function play(steps: readonly (string | number)[], netSettings: object = {}) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const file = JSON.parse(scenarioText(SITES['cable']!, { faults: [{ kind: 'router-off' }] })) as {
     cluster: { nets: { lan: object } };
   };
   Object.assign(file.cluster.nets.lan, netSettings);
-  await lab.build(parseScenario(JSON.stringify(file), 'pair.yaml'));
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(parseScenario(JSON.stringify(file), 'pair.yaml'));
   for (const step of [4, ...steps]) {
     if (typeof step === 'number') await lab.runUntil(lab.now() + 1000 * step);
     else if (step.startsWith('-')) await lab.clearFault(parseFault(step.slice(1)));

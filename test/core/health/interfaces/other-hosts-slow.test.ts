@@ -1,10 +1,10 @@
 /** Tests a gateway pair, which has no ping target on its LAN and no addresses of its own on its WAN. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { arpRequest } from '../../../../src/core/wire/arp.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const silent = (nic: string) => `drop both ${nic}`;
 const heal = (fault: string) => `-${fault}`;
@@ -14,14 +14,10 @@ const QUIET = [silent('client.eth0'), silent('printer.eth0')];
 const NO_UPLINKS = ['cut alpha.eth1', 'cut beta.eth1'];
 
 async function start(name = 'gateway-silent-port', keys: object = {}, edit?: (scenario: Scenario) => void) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario(name));
   Object.assign(scenario.cluster, keys);
   edit?.(scenario);
-  await lab.build(scenario);
-  for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   /** Plays the faults and the waits in seconds, and returns the nodes on which the package started. */
   const play = async (...steps: (string | number)[]) => {
     const since = lab.now();

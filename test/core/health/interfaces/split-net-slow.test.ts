@@ -1,12 +1,12 @@
 /** Tests a gateway pair of which one node shares a switch with its hypervisor, behind an uplink that fails. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { nodesView } from '../../../../src/companion/console/view/nodes.js';
 import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
-import { snapshotOf, startSimulatedCluster } from '../../../companion/console/simulated-page.js';
+import { snapshotOf } from '../../../companion/console/simulated-page.js';
 import { SimulatedNotifiers } from '../../../companion/notify/simulated-delivery.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const UPLINK = 'trunk lan-host';
 const heal = (fault: string) => `-${fault}`;
@@ -19,9 +19,7 @@ async function start(guest = 'alpha', lan: object = {}) {
   topology.nodes[guest]!['eth0'] = 'host';
   topology.clients['hypervisor'] = { ...topology.clients['printer']!, switch: 'host', addresses: ['10.77.0.60/24'] };
   Object.assign((scenario.cluster['nets'] as { lan: object }).lan, lan);
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await startSimulatedCluster(scenario, lab);
+  const lab = await startLab(scenario);
   /** Plays the faults and the waits in seconds. */
   const play = async (...steps: (string | number)[]) => {
     for (const step of steps) {

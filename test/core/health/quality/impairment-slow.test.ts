@@ -1,9 +1,9 @@
 /** Tests what moves, and what does not, when a NIC answers pings but fails to carry another kind of traffic. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
 import { scenario } from '../../../bench/network.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const PAIR = { alpha: ['eth0'], beta: ['eth0'] };
@@ -29,11 +29,7 @@ async function start(nodes: Record<string, string[]>) {
     ...(names.length === 2 && { quorum: 'none' }),
     packages: { web: { nodes: names, ports: [80], resources: [{ address: VIP, net: 'public' }] } },
   };
-  const lab = new SimulatorLab({});
-  onTestFinished(() => lab.destroy());
-  await lab.build(scenario('impairment', topology, cluster));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(scenario('impairment', topology, cluster));
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   await wait(8);
   const alarmsOf = async (node: string) =>

@@ -1,13 +1,13 @@
 /** Tests what loss moves, and what it does not, on simulated clusters with default timing. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';
 import { interfaceFindings } from '../../../../src/render/diagnosis/interface-findings.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { scenario, takeoverNetwork } from '../../../bench/network.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const ADDRESS = { address: VIP, net: 'public' };
@@ -54,11 +54,7 @@ const STANDBY = { eth0: 'left', eth1: 'right' };
 const TIMING = { name: 'default', cluster: 'default', nodeTimeoutMs: 1000, keepalivedS: 1 };
 
 async function start(story: Scenario) {
-  const lab = new SimulatorLab({});
-  onTestFinished(() => lab.destroy());
-  await lab.build(story);
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(story);
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   await wait(8);
   const status = async (node = 'alpha') => (await lab.status(node))!;

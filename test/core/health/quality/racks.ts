@@ -1,8 +1,7 @@
 /** Simulated link monitors on a chain of three switches, with the router on the first. */
-import { onTestFinished } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { scenario } from '../../../bench/network.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 export const ROUTER = '10.77.0.254';
 const SWITCHES = ['a', 'b', 'c'];
@@ -36,11 +35,7 @@ export async function startRacks({ nodes, isWiringKnown = true, hasTarget = true
     }),
     ...(isWiringKnown && { switches: Object.fromEntries(switches) }),
   };
-  const lab = new SimulatorLab({});
-  onTestFinished(() => lab.destroy());
-  await lab.build(scenario('racks', topology, cluster));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(scenario('racks', topology, cluster));
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   await wait(7);
   const status = async (node = 'h1') => (await lab.status(node))!;

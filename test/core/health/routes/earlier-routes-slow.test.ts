@@ -1,20 +1,18 @@
 /** Tests what a node says about the default route that it had before its last start. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import { scenarioKeysOf } from '../../../matrix/sites.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 test.for([
   { why: 'the primary interface is missing', faults: ['delete beta.eth0'], isReported: true },
   { why: 'it was removed on purpose', faults: ['remove-route beta default'], isReported: false },
 ])('a default route that is gone at the start is reported if $why: $isReported', async ({ faults, isReported }) => {
   const site = scenarioKeysOf({ nics: ['eth0', 'eth1'] });
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify({ title: 'routes', ...site, steps: [], until: '1s' }), 'routes.yaml'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(
+    parseScenario(JSON.stringify({ title: 'routes', ...site, steps: [], until: '1s' }), 'routes.yaml'),
+  );
   await lab.runUntil(3000);
   const beta = lab.network.daemons.get('beta')!;
   const remembered = beta.disk.defaultRoutes;

@@ -1,9 +1,9 @@
 /** Tests which node of a pair without a quorum serves its client while ping targets, links or the peer are away. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { arpRequest } from '../../../../src/core/wire/arp.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const ROUTER = 'client-off router';
@@ -20,13 +20,9 @@ type Step = string | number;
 
 /** Starts a pair in which alpha serves. `keys` replace those of the configuration file. */
 async function startPair(keys: object = {}) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario('router-and-node-off'));
   Object.assign(scenario.cluster, keys);
-  await lab.build(scenario);
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   const { host, nic, probes } = lab.network.clients.get('client')!;
   const lostMs = () => probes[0]!.report().gaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   const chatter = () => {

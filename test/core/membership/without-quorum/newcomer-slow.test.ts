@@ -1,8 +1,8 @@
 /** Tests which node serves after a reunion with `quorum: none` and no ping target. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const PORT_BLOCKED = 'drop both alpha.eth0';
@@ -12,14 +12,10 @@ type Step = string | number;
 
 /** Starts a pair in which alpha serves. */
 async function startPair() {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario('newcomer-yields'));
   // A ping in every millisecond would take most of the time.
   scenario.topology.clients['client']!.probes = [];
-  await lab.build(scenario);
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   const play = async (...steps: Step[]): Promise<void> => {
     for (const step of steps) {
       if (typeof step === 'number') await lab.runUntil(lab.now() + 1000 * step);

@@ -1,8 +1,9 @@
 /** Tests `whenMoved` listeners in a simulated cluster, where `web` runs on alpha and `cache` depends on it. */
 import { expect, test } from 'vitest';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { plainNetwork } from '../../../bench/network.js';
+import { buildLab } from '../../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESSES = { web: '10.77.0.100', cache: '10.77.0.101' };
@@ -16,7 +17,9 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
   const packages = { web: { ...of('web'), ...web }, cache: { ...of('cache'), dependsOn: ['web'], ...cache } };
   const takesMs = new Map<string, number>();
   const told: string[] = [];
-  const lab: SimulatorLab = new SimulatorLab({
+  const daemon = (node: string) => lab.network.daemons.get(node)!;
+  const pass = (ms: number) => lab.runUntil(lab.now() + ms);
+  const lab: SimulatorLab = await buildLab(plainNetwork(NODES, [], { packages }), {
     seed,
     stepped(node, _input, actions) {
       for (const action of actions) {
@@ -39,9 +42,6 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
       }
     },
   });
-  const daemon = (node: string) => lab.network.daemons.get(node)!;
-  const pass = (ms: number) => lab.runUntil(lab.now() + ms);
-  await lab.build(plainNetwork(NODES, [], { packages }));
   for (const node of NODES) await lab.startDaemon(node);
   lab.begin();
   await pass(4000);

@@ -1,8 +1,8 @@
 /** A routed package leaves a node that has no route to its clients, but only on proof and only for a better node. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const V4 = '192.0.2.100';
 const V6 = '2001:db8::100';
@@ -40,11 +40,7 @@ async function ownerAfter({ addresses = [V4], routes, removed }: Case): Promise<
     steps: [],
     until: '1s',
   };
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify(network), 'missing-routes.yaml'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(parseScenario(JSON.stringify(network), 'missing-routes.yaml'));
   await lab.runUntil(3000);
   if (removed.length > 0) expect(lab.currentOwner(addresses[0]!)).toBe('alpha');
   for (const route of removed) await lab.injectFault(parseFault(`remove-route ${route}`));

@@ -1,20 +1,18 @@
 /** Tests the safeguards of optional moves on the sites of the fault matrix, where a client keeps trying the package's ports. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING, type Site } from '../../../matrix/sites.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const TWO_PORTS = { ports: [80, 443], reachability: { failover: true } };
 const flap = (node: string, times: number): string => `flap ${node}.eth0 1s 1s ${times}`;
 
 async function start(settings: Site['settings'] = {}, site: Partial<Site> = {}) {
   const keys = scenarioKeysOf({ nics: ['eth0'], ...site, settings: { cluster: { timing: VM_TIMING }, ...settings } });
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify({ title: 'moves', ...keys, steps: [], until: '1s' }), 'moves.yaml'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(
+    parseScenario(JSON.stringify({ title: 'moves', ...keys, steps: [], until: '1s' }), 'moves.yaml'),
+  );
   lab.network.clients.get('client')!.ports.use([VIRTUAL_IP]);
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   const inject = (fault: string) => lab.injectFault(parseFault(fault));

@@ -1,11 +1,11 @@
 /** Tests what follows when IPv6 is disabled on a node of a pair that has an IPv4 and an IPv6 virtual IP. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { proposeLeavingWithoutIpv6 } from '../../../../src/core/placement/policies/refused-address.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import { scenarioKeysOf, VIRTUAL_IP, VIRTUAL_IPV6 } from '../../../matrix/sites.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const PROGRAM = {
   exclusive: false,
@@ -17,11 +17,9 @@ const PROGRAM = {
 
 async function start(keys: object = {}) {
   const site = scenarioKeysOf({ nics: ['eth0'], hasIpv6: true, settings: { package: keys } });
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(parseScenario(JSON.stringify({ title: 'IPv6', ...site, steps: [], until: '1s' }), 'ipv6.yaml'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(
+    parseScenario(JSON.stringify({ title: 'IPv6', ...site, steps: [], until: '1s' }), 'ipv6.yaml'),
+  );
   lab.network.clients.get('client')!.ports.use([VIRTUAL_IP]);
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   await wait(10);

@@ -1,10 +1,10 @@
 /** Tests when an unreachable package moves, and how a planned move is verified, on simulated clusters with default timing. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { packageFindings } from '../../../../src/render/diagnosis/package-findings.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { plainNetwork } from '../../../bench/network.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const ADDRESS = { address: VIP, net: 'public' };
@@ -12,12 +12,8 @@ const NODES = ['alpha', 'beta', 'gamma'];
 
 async function start(keys: object = {}) {
   const web = { nodes: NODES, checks: [{ tcp: 80 }], resources: [ADDRESS], ...keys };
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(plainNetwork(NODES, [], { packages: { web } }));
+  const lab = await startLabAtOnce(plainNetwork(NODES, [], { packages: { web } }));
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
   lab.network.clients.get('client')!.ports.use([VIP]);
   await wait(12);
   return {

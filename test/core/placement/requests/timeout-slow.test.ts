@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from '../../../../src/simulation/what-if/reproduce-state.js';
-import { buildWhatIfScenario, createSimulator } from '../../../../src/simulation/what-if/simulation-run.js';
+import { buildWhatIfScenario } from '../../../../src/simulation/what-if/simulation-run.js';
 import { sampleSituation } from '../../../simulation/what-if/sample.js';
+import { buildLab } from '../../../kit/simulator.js';
 
 const SLOW_PAIR = `
 cluster: edge
@@ -23,8 +24,7 @@ packages:
 
 test.each(['alpha', 'beta'])('with a long node timeout, a command on %s waits for a slow move', async (node) => {
   const situation = sampleSituation(SLOW_PAIR);
-  const lab = createSimulator(1);
-  await lab.build(buildWhatIfScenario(situation, []).scenario);
+  const lab = await buildLab(buildWhatIfScenario(situation, []).scenario);
   for (const name of ['alpha', 'beta']) await lab.startDaemon(name);
   await reproduceClusterState(lab, situation);
   await lab.injectFault(parseFault('kernel-slow beta 1500ms'));

@@ -7,13 +7,13 @@
  */
 import { beforeAll, expect, test, vi } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type * as NodeFile from '../../../../src/core/node.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { ipFamily } from '../../../../src/core/wire/ip.js';
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
 import { dualStackAddresses, takeoverNetwork } from '../../../bench/network.js';
 import { steps, type CountedStep } from '../../counted-node.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 vi.mock('../../../../src/core/node.js', async (original) => {
   const { countingReads } = await import('../../counted-node.js');
@@ -28,36 +28,29 @@ async function run(count: number): Promise<Run> {
   const addresses = dualStackAddresses(count);
   const network = takeoverNetwork(timing, addresses, undefined, ['alpha', 'beta']);
   network.topology.clients['client']!.probes = [];
-  const lab = new SimulatorLab();
-  try {
-    await lab.build(network);
-    for (const daemon of lab.network.daemons.values()) daemon.start();
-    lab.begin();
-    await lab.runUntil(3000);
-    expect(lab.currentOwner(addresses.at(-1)!)).toBe('alpha');
-    const start = steps.splice(0);
+  const lab = await startLabAtOnce(network);
+  await lab.runUntil(3000);
+  expect(lab.currentOwner(addresses.at(-1)!)).toBe('alpha');
+  const start = steps.splice(0);
 
-    const [nic] = lab.network.clients.get('client')!.host.nics.values();
-    for (const [i, address] of addresses.entries()) {
-      const { mac } = nic!;
-      nic!.transmitBytes(
-        ipFamily(address) === 4 ? gratuitousArpRequest(mac, address) : unsolicitedAdvertisement(mac, address, false),
-      );
-      await lab.runUntil(3001 + i);
-    }
-    const claims = [...steps];
-    await lab.runUntil(5500);
-    expect(lab.journal().filter(({ event }) => event === 'address-conflict')).toHaveLength(count);
-    const conflict = steps.splice(0);
-
-    await lab.injectFault(parseFault('stop alpha'));
-    await lab.runUntil(7000);
-    expect(lab.currentOwner(addresses.at(-1)!)).toBe('beta');
-    expect(lab.journal().filter(({ cause }) => cause === 'address-in-use')).toEqual([]);
-    return { 'first start': start, claims, conflict, failover: steps.splice(0) };
-  } finally {
-    await lab.destroy();
+  const [nic] = lab.network.clients.get('client')!.host.nics.values();
+  for (const [i, address] of addresses.entries()) {
+    const { mac } = nic!;
+    nic!.transmitBytes(
+      ipFamily(address) === 4 ? gratuitousArpRequest(mac, address) : unsolicitedAdvertisement(mac, address, false),
+    );
+    await lab.runUntil(3001 + i);
   }
+  const claims = [...steps];
+  await lab.runUntil(5500);
+  expect(lab.journal().filter(({ event }) => event === 'address-conflict')).toHaveLength(count);
+  const conflict = steps.splice(0);
+
+  await lab.injectFault(parseFault('stop alpha'));
+  await lab.runUntil(7000);
+  expect(lab.currentOwner(addresses.at(-1)!)).toBe('beta');
+  expect(lab.journal().filter(({ cause }) => cause === 'address-in-use')).toEqual([]);
+  return { 'first start': start, claims, conflict, failover: steps.splice(0) };
 }
 
 let few: Run;

@@ -4,10 +4,10 @@
  * a step reads from its state.
  */
 import { expect, test, vi } from 'vitest';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type * as NodeFile from '../../../../src/core/node.js';
 import { floatingAddresses, takeoverNetwork } from '../../../bench/network.js';
 import { steps } from '../../counted-node.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 vi.mock('../../../../src/core/node.js', async (original) => {
   const { countingReads } = await import('../../counted-node.js');
@@ -19,34 +19,27 @@ vi.mock('../../../../src/core/node.js', async (original) => {
  * takes over.
  */
 async function costOf(addresses: number): Promise<Map<string, { inputs: number; looks: number }>> {
-  const lab = new SimulatorLab();
-  try {
-    const timing = { name: 'default', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 1 };
-    const network = takeoverNetwork(timing, addresses);
-    network.topology.clients['client']!.probes = [];
-    // The standby NICs of a network also receive what one NIC announces.
-    for (const nics of Object.values(network.topology.nodes)) nics['eth1'] = 'left';
-    const nodes = network.cluster['nodes'] as Record<string, { public: object }>;
-    for (const node of Object.values(nodes)) node.public = { ...node.public, standby: ['eth1'] };
-    await lab.build(network);
-    for (const daemon of lab.network.daemons.values()) daemon.start();
-    lab.begin();
-    await lab.runUntil(6000);
-    const last = floatingAddresses(addresses).at(-1)!;
-    expect(lab.currentOwner(last)).toBe('alpha');
-    steps.length = 0;
-    await lab.injectFault({ fault: 'power-off', node: 'alpha' });
-    await lab.runUntil(12_000);
-    expect(lab.currentOwner(last)).toBe('beta');
-    const byKind = new Map<string, { inputs: number; looks: number }>();
-    for (const { kind, reads } of steps) {
-      const { inputs = 0, looks = 0 } = byKind.get(kind) ?? {};
-      byKind.set(kind, { inputs: inputs + 1, looks: looks + reads });
-    }
-    return byKind;
-  } finally {
-    await lab.destroy();
+  const timing = { name: 'default', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 1 };
+  const network = takeoverNetwork(timing, addresses);
+  network.topology.clients['client']!.probes = [];
+  // The standby NICs of a network also receive what one NIC announces.
+  for (const nics of Object.values(network.topology.nodes)) nics['eth1'] = 'left';
+  const nodes = network.cluster['nodes'] as Record<string, { public: object }>;
+  for (const node of Object.values(nodes)) node.public = { ...node.public, standby: ['eth1'] };
+  const lab = await startLabAtOnce(network);
+  await lab.runUntil(6000);
+  const last = floatingAddresses(addresses).at(-1)!;
+  expect(lab.currentOwner(last)).toBe('alpha');
+  steps.length = 0;
+  await lab.injectFault({ fault: 'power-off', node: 'alpha' });
+  await lab.runUntil(12_000);
+  expect(lab.currentOwner(last)).toBe('beta');
+  const byKind = new Map<string, { inputs: number; looks: number }>();
+  for (const { kind, reads } of steps) {
+    const { inputs = 0, looks = 0 } = byKind.get(kind) ?? {};
+    byKind.set(kind, { inputs: inputs + 1, looks: looks + reads });
   }
+  return byKind;
 }
 
 test('the cost of a failover grows at most linearly with the number of addresses', async () => {

@@ -1,15 +1,11 @@
 /** Tests a virtual MAC address that moves between the interfaces of one node. */
-import { expect, onTestFinished, test } from 'vitest';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import { expect, test } from 'vitest';
 import { loadScenario } from '../../../../src/simulation/load.js';
 import { takeSteps } from '../../../render/diagnosis/outages.js';
+import { startLab } from '../../../kit/simulator.js';
 
 async function isServedAfter(steps: string[]) {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(loadScenario('mac-switched'));
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(loadScenario('mac-switched'));
   await takeSteps(lab, ['wait 4', ...steps]);
   const before = lab.probes()[0]!.answered;
   await takeSteps(lab, ['wait 0.02']);

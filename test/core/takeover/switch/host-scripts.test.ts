@@ -1,9 +1,9 @@
 /** Tests what the nodes report while batond leaves an interface to the host's network scripts. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 
@@ -11,13 +11,9 @@ test.each([
   { removed: ['fd77::1', VIP], answering: [], state: 'down' },
   { removed: ['fd77::1'], answering: ['alpha'], state: 'up' },
 ])('L12: a package is $state when its link returns without $removed', async ({ removed, answering, state }) => {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
   const scenario = structuredClone(loadScenario('only-card-set-down'));
   Object.assign(scenario.cluster, { nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'] } } });
-  await lab.build(scenario);
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(scenario);
   const observeAt = async (at: number) => {
     await lab.runUntil(at);
     const states = [...lab.network.daemons.values()].map((daemon) => serviceStates(daemon.status()!)[0]!.state);

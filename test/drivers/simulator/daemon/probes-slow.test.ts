@@ -1,9 +1,10 @@
 /** Tests what the simulated client and each kind of probe experience under the reachability faults. */
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { performProbeAction, runOutsideCheck } from '../../../../drivers/simulator/daemon/probes.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLab } from '../../../kit/simulator.js';
 
 const VIP = '192.0.2.100';
 const TIMEOUT = 'timed-out';
@@ -21,10 +22,7 @@ test.each([
   [`stale-route ${VIP} beta`, 'routed-bgp-off', NO_PATH],
   ['swap-provider-ids alpha beta', 'provider-late-claim', NO_PATH],
 ])('%s, while alpha is active and beta observes', async (fault, scenario, expected) => {
-  const lab = new SimulatorLab();
-  await lab.build(loadScenario(scenario));
-  for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
-  lab.begin();
+  const lab = await startLab(loadScenario(scenario));
   await lab.runUntil(4000);
   await lab.injectFault(parseFault(fault));
   expect(await probeOnce(lab)).toEqual(expected);

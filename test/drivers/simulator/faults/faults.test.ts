@@ -1,10 +1,11 @@
 /** Tests each fault of the scenario language on the simulator: its effect, and that it can be healed. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { Host } from '../../../../drivers/simulator/host/host.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import { buildLab } from '../../../kit/simulator.js';
 
 const SCENARIO = parseScenario(
   `
@@ -70,8 +71,7 @@ async function during(fault: string, look: () => void): Promise<void> {
 }
 
 beforeEach(async () => {
-  lab = new SimulatorLab({ seed: 5 });
-  await lab.build(SCENARIO);
+  lab = await buildLab(SCENARIO, { seed: 5 });
   lab.begin();
   alpha = lab.network.hosts.get('alpha')!;
   beta = lab.network.hosts.get('beta')!;

@@ -1,10 +1,10 @@
 /** Tests the evidence that the simulator derives from its clients' requests under the faults of a port. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { SimulatedClientCounter } from '../../../../drivers/simulator/kernel/client-counter.js';
-import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { PortReading } from '../../../../src/core/io/probe-io.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
+import { startLabAtOnce } from '../../../kit/simulator.js';
 
 const VIP = '10.77.0.100';
 const PORT = { address: VIP, protocol: 'tcp', port: 8080 } as const;
@@ -13,11 +13,7 @@ const DROPPED = { ...SERVED, replies: 0, answered: 0, hasProgress: false };
 
 /** Returns what a counter on the node reports in the three seconds after the fault. */
 async function readingsOn(node: string, addresses: string[], fault?: string): Promise<PortReading[]> {
-  const lab = new SimulatorLab();
-  onTestFinished(() => lab.destroy());
-  await lab.build(loadScenario('service-firewalled'));
-  for (const daemon of lab.network.daemons.values()) daemon.start();
-  lab.begin();
+  const lab = await startLabAtOnce(loadScenario('service-firewalled'));
   await lab.runUntil(4210);
   const readings: PortReading[] = [];
   const { packages } = lab.clusterOf(node);
