@@ -1,6 +1,9 @@
 /** Tests, on simulated clusters, how a machine rejoins after it was rolled back to a snapshot with memory (rule P4). */
 import { describe, expect, test } from 'vitest';
 import { start, VIP, type Kind } from '../simulated-cluster.js';
+import { allowViolation } from '../../../kit/simulator.js';
+
+const REWOUND_PACKAGE = 'The snapshot returns a halted package to the state `running`, without a logged transition.';
 
 async function startWithSnapshot(kind: Kind, node: string) {
   const cluster = await start(kind);
@@ -35,6 +38,7 @@ describe('P4: a node that is rolled back', () => {
     const { lab, inject, wait, run } = await startWithSnapshot(kind, 'beta');
     expect((await run('alpha', 'package move web --to alpha')).code).toBe(0);
     await wait(10);
+    allowViolation('S11', REWOUND_PACKAGE);
     await inject('roll-back beta');
     for (const seconds of [0.3, 5]) {
       await wait(seconds);
@@ -52,6 +56,7 @@ describe('P4: a node that is rolled back', () => {
     await wait(6);
     expect((await run('alpha', 'package move web --to alpha')).code).toBe(0);
     await wait(10);
+    allowViolation('S11', REWOUND_PACKAGE);
     await inject('roll-back beta');
     await wait(5);
     expect([lab.watcher.answering(VIP), (await membership()).coordinator]).toEqual([['alpha'], 'alpha']);
@@ -75,6 +80,8 @@ describe('P4: a node that is rolled back', () => {
     async (fault) => {
       const { inject, wait, runId } = await startWithSnapshot('three nodes', 'beta');
       const before = runId();
+      if (fault.startsWith('copy'))
+        allowViolation('S5', 'The checker does not watch a clone, and takes its authentic messages for forged ones.');
       await inject(fault);
       await wait(6);
       expect(runId()).toBe(before);
