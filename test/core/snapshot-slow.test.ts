@@ -69,18 +69,21 @@ function walk(value: unknown, path: string): void {
   for (const [key, each] of Object.entries(value)) walk(each, `${path}.${key}`);
 }
 
-const NAMES = ['package-moved', 'program-dies', 'node-off-three', 'holder-killed', 'node-disk-full'];
+const IN_CI = ['package-moved', 'program-dies', 'node-off-three'];
+const NAMES = [...IN_CI, 'holder-killed', 'node-disk-full'];
 const scenarios = listScenarios()
   .map(loadScenario)
   .filter(({ name }) => NAMES.includes(name));
 
-test.each(scenarios.map((scenario) => [scenario.name, scenario] as const))(
-  'a node restored from a JSON snapshot behaves like the original in scenario %s',
-  async (_, scenario) => {
-    Object.assign(watch, { twins: 0, steps: 0, faults: [] });
-    const { verdict } = await runScenario(scenario, new SimulatorLab());
-    expect(watch.faults).toEqual([]);
-    expect(verdict).toBe('passed');
-    expect(watch.twins).toBeGreaterThan(10);
-  },
-);
+for (const scenario of scenarios)
+  test(
+    `a node restored from a JSON snapshot behaves like the original in scenario ${scenario.name}`,
+    { tags: IN_CI.includes(scenario.name) ? [] : ['release'] },
+    async () => {
+      Object.assign(watch, { twins: 0, steps: 0, faults: [] });
+      const { verdict } = await runScenario(scenario, new SimulatorLab());
+      expect(watch.faults).toEqual([]);
+      expect(verdict).toBe('passed');
+      expect(watch.twins).toBeGreaterThan(10);
+    },
+  );

@@ -72,7 +72,7 @@ describe('the catalog of planted bugs', () => {
 const builder = new MutantBuilder();
 afterAll(() => builder.end());
 
-test('two concurrent builds each contain only their own planted bug', async () => {
+test('two concurrent builds each contain only their own planted bug', { tags: 'release' }, async () => {
   const some = MUTANTS.slice(0, 2);
   const built = await Promise.all(some.map((mutant) => builder.build(mutant)));
   const alone: string[] = [];

@@ -71,14 +71,18 @@ test.each(['disk-read-only', 'disk-slow'])(
   },
 );
 
-test('what-if starts from a broken disk, and a repaired disk makes the node ready again', async () => {
-  const cluster = await start();
-  const heal = await cluster.suffer('disk-read-only beta', 11_000);
-  const simulated = await start(whatIfInputFromStatus(ROUTED, 'cluster.yaml', await cluster.status()));
-  expect((await simulated.web()).ready).toEqual({ ...(await cluster.web()).ready, ok: false });
-  await heal();
-  expect((await cluster.web()).ready).toEqual({ ok: true, blockers: [], why: [] });
-});
+test(
+  'what-if starts from a broken disk, and a repaired disk makes the node ready again',
+  { tags: 'release' },
+  async () => {
+    const cluster = await start();
+    const heal = await cluster.suffer('disk-read-only beta', 11_000);
+    const simulated = await start(whatIfInputFromStatus(ROUTED, 'cluster.yaml', await cluster.status()));
+    expect((await simulated.web()).ready).toEqual({ ...(await cluster.web()).ready, ok: false });
+    await heal();
+    expect((await cluster.web()).ready).toEqual({ ok: true, blockers: [], why: [] });
+  },
+);
 
 test('an arbiter that cannot be written counts as no vote', async () => {
   const cluster = await start(sampleSituation(ROUTED.replace(/etcd: \{.*?\}/, 'disk: /dev/sdb')));

@@ -34,7 +34,7 @@ function expectPaired(messages: readonly TimedMessage[], idOf: (message: TimedMe
 }
 
 describe.skipIf(reason)(`a change of version ${reason ?? ''}`, () => {
-  test.each([
+  const CHANGES = [
     ['0.3.0', 'current', NODES],
     ['0.4.0', 'current', NODES],
     ['0.4.0', 'current', ['beta']],
@@ -42,20 +42,26 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, () => {
     ['0.5.0', 'current', ['alpha']],
     ['current', '0.5.0', NODES],
     ['current', '0.4.0', NODES],
-  ] as const)('from %s to %s on %j neither repeats nor loses a notification', async (from, to, nodes) => {
-    const mailbox = await openCluster(await notifierOf(from));
-    const { delivered } = mailbox.notifiers;
-    const raised = await mailbox.after([FAULTS[0]!, 'wait 8', 'quiet', FAULTS[1]!, 'wait 10']);
-    expect(raised.map(({ severity }) => severity)).toEqual(['warning', 'critical']);
-    const before = Object.values(delivered).flat().length;
-    for (const node of nodes) mailbox.notifiers.restart(node, await notifierOf(to));
-    await mailbox.after(['wait 11', 'quiet']);
-    expect(Object.values(delivered).flat()).toHaveLength(before);
-    await mailbox.after([...FAULTS.map((fault) => `heal ${fault}`), 'wait 12', 'quiet']);
-    expectPaired(delivered.person, ({ id, ends }) => ends ?? id);
-    expectPaired(delivered.program, ({ id, ends }) => ends ?? id);
-    expectPaired(delivered.pager, ({ alert }) => alert);
-  });
+  ] as const;
+  for (const [from, to, nodes] of CHANGES)
+    test(
+      `from ${from} to ${to} on ${nodes.join(', ')} neither repeats nor loses a notification`,
+      { tags: [from, to].includes('0.5.0') ? [] : ['release'] },
+      async () => {
+        const mailbox = await openCluster(await notifierOf(from));
+        const { delivered } = mailbox.notifiers;
+        const raised = await mailbox.after([FAULTS[0]!, 'wait 8', 'quiet', FAULTS[1]!, 'wait 10']);
+        expect(raised.map(({ severity }) => severity)).toEqual(['warning', 'critical']);
+        const before = Object.values(delivered).flat().length;
+        for (const node of nodes) mailbox.notifiers.restart(node, await notifierOf(to));
+        await mailbox.after(['wait 11', 'quiet']);
+        expect(Object.values(delivered).flat()).toHaveLength(before);
+        await mailbox.after([...FAULTS.map((fault) => `heal ${fault}`), 'wait 12', 'quiet']);
+        expectPaired(delivered.person, ({ id, ends }) => ends ?? id);
+        expectPaired(delivered.program, ({ id, ends }) => ends ?? id);
+        expectPaired(delivered.pager, ({ alert }) => alert);
+      },
+    );
 
   test('programs get the events, IDs and alert keys that 0.5.0 sent', async () => {
     const run = async (version: Release | 'current'): Promise<string[]> => {

@@ -48,24 +48,27 @@ describe('V5: a node that stops in order lends its vote', () => {
     expect([(await membership()).voters, outages()]).toEqual([WITH_ARBITER, []]);
   });
 
-  test.each<[Kind, string, number, string[]]>([
+  const ABSENCES: [Kind, string, number, string[]][] = [
     ['etcd', 'arbiter-off', 590, WITH_ARBITER],
     ['etcd', 'arbiter-off', 605, ['beta']],
     ['three nodes', 'power-off gamma', 590, THREE_NODES],
     ['three nodes', 'power-off gamma', 605, ['beta']],
-  ])(
-    'only after ten minutes otherwise: with %s, %s and %i s, the voters are %j',
-    async (kind, earlier, seconds, voters) => {
-      const clients = { client: { switch: 'left', addresses: ['10.77.0.50/24'] } };
-      const timing = { poll: '2s', heartbeat: '400ms', nodeTimeout: '2s' };
-      const { inject, wait, membership } = await start(kind, {}, { timing, clients });
-      await inject(earlier);
-      await wait(seconds);
-      await inject('stop alpha');
-      await wait(5);
-      expect((await membership()).voters).toEqual(voters);
-    },
-  );
+  ];
+  for (const [kind, earlier, seconds, voters] of ABSENCES)
+    test(
+      `only after ten minutes otherwise: with ${kind}, ${earlier} and ${seconds} s, the voters are ${voters.join(', ')}`,
+      { tags: kind === 'three nodes' ? [] : ['release'] },
+      async () => {
+        const clients = { client: { switch: 'left', addresses: ['10.77.0.50/24'] } };
+        const timing = { poll: '2s', heartbeat: '400ms', nodeTimeout: '2s' };
+        const { inject, wait, membership } = await start(kind, {}, { timing, clients });
+        await inject(earlier);
+        await wait(seconds);
+        await inject('stop alpha');
+        await wait(5);
+        expect((await membership()).voters).toEqual(voters);
+      },
+    );
 
   test('also if both halted standbys leave at once, and they vote again when they are back', async () => {
     const { inject, heal, wait, run, membership, outages } = await start('three nodes');

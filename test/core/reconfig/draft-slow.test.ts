@@ -94,23 +94,25 @@ test.each([
   expect([(await it.status('alpha')).file?.number, it.owner(102)]).toEqual([3, null]);
 });
 
-test.each([
-  { why: 'ends within five minutes', forMs: 20_000, isApplied: true },
-  { why: 'lasts longer', forMs: 310_000, isApplied: false },
-])('F9: a refusal that $why is shown, and no restart overrides it', async ({ forMs, isApplied }) => {
-  const it = await startCluster(TWO, {}, { quorum: ETCD_QUORUM });
-  expect((await it.do('alpha', 'cluster halt --keep-packages')).code).toBe(0);
-  for (const node of TWO) await it.restartWithDraft(node);
-  await it.pass(forMs);
-  const { alarms } = await it.status('alpha');
-  expect([it.owner(102), alarms.find(({ what }) => what === 'file-rejected')?.text]).toEqual([
-    null,
-    expect.stringContaining('maintenance mode'),
-  ]);
-  await it.do('alpha', 'cluster run');
-  await it.pass(5000);
-  expect(it.owner(102) !== null).toBe(isApplied);
-});
+const REFUSALS = [
+  { why: 'ends within five minutes', forMs: 20_000, isApplied: true, tags: [] },
+  { why: 'lasts longer', forMs: 310_000, isApplied: false, tags: ['release'] },
+];
+for (const { why, forMs, isApplied, tags } of REFUSALS)
+  test(`F9: a refusal that ${why} is shown, and no restart overrides it`, { tags }, async () => {
+    const it = await startCluster(TWO, {}, { quorum: ETCD_QUORUM });
+    expect((await it.do('alpha', 'cluster halt --keep-packages')).code).toBe(0);
+    for (const node of TWO) await it.restartWithDraft(node);
+    await it.pass(forMs);
+    const { alarms } = await it.status('alpha');
+    expect([it.owner(102), alarms.find(({ what }) => what === 'file-rejected')?.text]).toEqual([
+      null,
+      expect.stringContaining('maintenance mode'),
+    ]);
+    await it.do('alpha', 'cluster run');
+    await it.pass(5000);
+    expect(it.owner(102) !== null).toBe(isApplied);
+  });
 
 test.each([
   { why: 'the others are gone, so that there is no coordinator', faults: ['power-off gamma', 'power-off delta'] },

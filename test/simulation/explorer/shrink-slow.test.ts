@@ -59,18 +59,24 @@ const STORY: RecordedScenario = {
   until: 7000,
 };
 
-test('shrinking keeps only the fault that causes the violation, in a smaller cluster and at a rounder time', async () => {
-  const small = await shrinkScenario(STORY, 'L3', 600_000);
-  expect(small).not.toBeNull();
-  expect(small!.steps.map(({ fault, heal, ask }) => fault ?? heal ?? ask).filter(Boolean)).toEqual(['power-off gamma']);
-  expect(small!.steps[0]!.at).toBe(2000);
-  expect(Object.keys(small!.cluster['packages'] as object)).toHaveLength(1);
-  expect(Object.keys(small!.topology.nodes)).toHaveLength(3);
-  expect(small!.before).toEqual([]);
-  const file = parseScenario(formatScenarioYaml(small!), 'small.yaml');
-  expect((await reproduceViolation(file, 'L3'))?.text).toContain('gamma');
-  expect(await reproduceViolation(file, 'S1')).toBeNull();
-}, 900_000);
+test(
+  'shrinking keeps only the fault that causes the violation, in a smaller cluster and at a rounder time',
+  { tags: 'release', timeout: 900_000 },
+  async () => {
+    const small = await shrinkScenario(STORY, 'L3', 600_000);
+    expect(small).not.toBeNull();
+    expect(small!.steps.map(({ fault, heal, ask }) => fault ?? heal ?? ask).filter(Boolean)).toEqual([
+      'power-off gamma',
+    ]);
+    expect(small!.steps[0]!.at).toBe(2000);
+    expect(Object.keys(small!.cluster['packages'] as object)).toHaveLength(1);
+    expect(Object.keys(small!.topology.nodes)).toHaveLength(3);
+    expect(small!.before).toEqual([]);
+    const file = parseScenario(formatScenarioYaml(small!), 'small.yaml');
+    expect((await reproduceViolation(file, 'L3'))?.text).toContain('gamma');
+    expect(await reproduceViolation(file, 'S1')).toBeNull();
+  },
+);
 
 test(
   'shrinking does not blame a package stop that is undone later, even if the node that received the command is removed',
@@ -93,7 +99,7 @@ test(
 
 test(
   'shrinking preserves the original crash instead of replacing it with a configuration error',
-  { tags: 'release', timeout: 900_000 },
+  { timeout: 900_000 },
   async () => {
     const acts: RecordedStep[] = [{ at: 2000, injectionId: 1, ask: 'alpha: link bogus' }];
     const small = await shrinkScenario({ ...STORY, acts, peace: null, until: 3000 }, 'crash', 600_000);

@@ -80,9 +80,9 @@ async function start(story: Scenario) {
 }
 
 describe('with a standby interface', () => {
-  test('the addresses leave a lossy primary, return after five clean minutes, and after ten on a relapse', async () => {
+  async function expectReturnsAfter(holdsInMinutes: number[]): Promise<void> {
     const { inject, heal, wait, nextMove, alarm, status } = await start(network({ nics: STANDBY }));
-    for (const minutes of [5, 10]) {
+    for (const minutes of holdsInMinutes) {
       await inject('loss 20% alpha.eth0 out');
       expect(await nextMove(15)).toBe('lossy alpha.eth1');
       await wait(3);
@@ -101,7 +101,11 @@ describe('with a standby interface', () => {
       expect([await alarm(), (await status()).nics[0]!.heldUntil]).toEqual([undefined, expect.any(Number)]);
       expect(await nextMove(30)).toBe('switch-back alpha.eth0');
     }
-  });
+  }
+
+  test('the addresses leave a lossy primary, and return after five clean minutes', () => expectReturnsAfter([5]));
+
+  test('the addresses return after ten minutes on a relapse', { tags: 'release' }, () => expectReturnsAfter([5, 10]));
 
   test('the addresses do not return into periodic bursts', { tags: 'release' }, async () => {
     const { inject, wait, moves } = await start(network({ nics: STANDBY }));
@@ -190,7 +194,7 @@ describe('with a standby interface', () => {
     },
   );
 
-  test('reportOnly raises the alarm and moves nothing', async () => {
+  test('reportOnly raises the alarm and moves nothing', { tags: 'release' }, async () => {
     const { inject, nextMove, alarm } = await start(network({ nics: STANDBY, net: { quality: { reportOnly: true } } }));
     await inject('loss 20% alpha.eth0 out');
     expect(await nextMove(15)).toBeUndefined();
