@@ -86,11 +86,11 @@ function refusedReturns({ history, candidate, reference }: Comparison): Period[]
 const INTERRUPTED_TRIAL_MS: Ms = 30_000;
 
 function interruptedTrials(comparison: Comparison): Period[] {
-  const faults = comparison.history.faults.filter((fault) => isFlap(fault) || fault.text.startsWith('service-off'));
+  const faults = comparison.history.faults.filter(({ text }) => /^(flap|switch-off|service-off)/.test(text));
   return trials(comparison).filter(
     ({ node, fromMs, toMs }) =>
       toMs - fromMs <= INTERRUPTED_TRIAL_MS &&
-      faults.some((it) => it.node === node && it.fromMs > fromMs && it.fromMs < fromMs + UNDONE_WITHIN_MS),
+      faults.some((it) => (it.node ?? node) === node && it.fromMs > fromMs && it.fromMs < fromMs + UNDONE_WITHIN_MS),
   );
 }
 
@@ -167,7 +167,7 @@ export const TRADE_OFFS = {
   },
   'trial-interrupted': {
     reason:
-      'A link that begins to flap or a service that stops during a trial explains the silence, so the verdict has to wait.',
+      'A link, a switch or a service that fails during a trial explains the silence of the clients, so the verdict has to wait.',
     boundMs: INTERRUPTED_TRIAL_MS,
     find: interruptedTrials,
   },
