@@ -39,4 +39,4 @@ steps:
     expect: { within: 13s, throughout: true, holder: { web: beta }, served: [web] }
   - at: 22s
     expect: { alarms: { beta: [port-unanswered] } }
-until: 23s
+until: 24s
