@@ -19,6 +19,7 @@ packages:
     nodes: [alpha]
     exclusive: false
     resources: [{ script: /mnt/app/program }]
+    hooks: [{ 'on': active, command: [/mnt/app/hook] }]
     checks:
       - { process: ledgerd }
       - { command: [/mnt/link] }
@@ -35,7 +36,7 @@ function checkHost(appOptions: string, procOptions: string): string {
     mount -t tmpfs -o mode=755 tmpfs /mnt
     mount --mkdir -t tmpfs -o mode=755,${appOptions} tmpfs /mnt/app
     mount --mkdir -t tmpfs -o mode=755 tmpfs /mnt/app/inner
-    for name in notify program check as-user interpreted inner/check; do install /bin/true /mnt/app/$name; done
+    for name in notify program hook check as-user interpreted inner/check; do install /bin/true /mnt/app/$name; done
     ln -s app/check /mnt/link
     "$0" bin/baton.js keygen --out /mnt/key
     mount -t proc -o ${procOptions} proc /proc
@@ -50,7 +51,7 @@ describe.skipIf(!asRoot)('the host check', () => {
   test('names the noexec mount of each command that cannot run, and the group that hidepid exempts', () => {
     const output = checkHost('noexec', 'hidepid=1,gid=1500');
     const refused = output.match(/\w[\w-]*(?= is on \/mnt\/app, which is mounted with noexec)/g);
-    expect(refused?.sort()).toEqual(['as-user', 'link', 'notify', 'program']);
+    expect(refused?.sort()).toEqual(['as-user', 'hook', 'link', 'notify', 'program']);
     expect(output).toContain('SupplementaryGroups=1500');
   });
 
