@@ -4,8 +4,8 @@ export type HostSeverity = 'error' | 'warning' | 'note';
 
 export interface HostFinding<Severity extends HostSeverity = HostSeverity> {
   severity: Severity;
-  /** What is wrong. */
+  /** The description of the problem. */
   text: string;
-  /** What the administrator can do about it. */
+  /** The remedy, as advice to the administrator. */
   fix: string;
 }

@@ -22,7 +22,7 @@ export interface ClientExperience {
   resets: Ms[];
 }
 
-/** What happened to one package. */
+/** The outcome of a history for one package. */
 export interface Play {
   clients: ClientExperience[];
   /** For each further start of the package's programs, the time of the nearest move. */

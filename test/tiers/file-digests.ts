@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 
-/** What a step reads besides the code. The code is every file that is neither a test file nor a part of the manual. */
+/** The inputs of a step besides the code, which is every file that is neither a test file nor a part of the manual. */
 export interface StepInputs {
   manual: boolean;
   testFiles: readonly string[] | 'all';

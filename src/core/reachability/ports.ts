@@ -82,7 +82,7 @@ function expectationOf(
   view: PortView,
 ): PortState['expected'] {
   const { node } = state.packages[probed.pkg.name]!.active!;
-  // Of a one-way service, only the listener is known.
+  // A one-way service never answers, so the next node is only expected to listen.
   if (!port.isProven && isListedUdp(port) && view.isListening === true)
     return { node, hasListener: true, isBusy: false, hadPings: false };
   const isUnbound = port.hadListener && view.isListening === false;

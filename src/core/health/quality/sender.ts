@@ -151,7 +151,7 @@ function reportIfDue(
   };
 }
 
-/** Makes the other end measure the path anew. */
+/** Makes the other end restart its measurement of the path. */
 export function beginNewSeries(pair: Pair): void {
   pair.series++;
 }

@@ -115,7 +115,7 @@ export interface Steadiness {
   gateway?: { address: string; answeredAt: Ms; missed: number };
 }
 
-/** What is known about one local NIC. Each part is written only by the files that its comment names. */
+/** The link quality of one local NIC. Each part is written only by the files that its comment names. */
 export interface NicQuality {
   /** `sender.ts` counts the probes to each other NIC, and `receiver.ts` and `reception.ts` those from it. */
   pairs: Record<string, Pair>;
