@@ -45,6 +45,7 @@ test.each([
   { file: 'core/health/monitor-slow', tests: 'tagged', why: 'its other tests are simulations without a seed' },
   { file: 'simulation/scenarios-slow', tests: 'tagged', why: 'it computes the tags of its simulations' },
   { file: 'mutants/mutants-slow', tests: 'tagged', why: 'the seed changes none of the bugs that CI plays' },
+  { file: 'daemon/reload-kernel', tests: 'all', why: 'its tagged tests continue from the others' },
   { file: 'core/membership/seeds-slow', tests: 'all', why: 'it uses the seed' },
   { file: 'core/placement/placement.property-slow', tests: 'all', why: 'fast-check uses the seed' },
   { file: 'simulation/explorer/determinism-slow', tests: 'all', why: 'CI does not load it' },

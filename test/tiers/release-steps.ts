@@ -48,6 +48,20 @@ const REPEATED_ON_NODE_20 = [
   'test/simulation/scenarios-kernel.test.ts',
 ];
 
+/** The tagged tests of these files continue with the cluster that the tests of CI have prepared, so the whole file runs. */
+const SEQUENTIAL_FILES = [
+  'test/cli/setup/init-kernel.test.ts',
+  'test/companion/console/page-kernel.test.ts',
+  'test/companion/copy/copies-kernel.test.ts',
+  'test/daemon/beside-keepalived-kernel.test.ts',
+  'test/daemon/connections/translated-kernel.test.ts',
+  'test/daemon/probe/probe-port-kernel.test.ts',
+  'test/daemon/provider-kernel.test.ts',
+  'test/daemon/reload-kernel.test.ts',
+  'test/network/host-configuration-kernel.test.ts',
+  'test/recipes/kubernetes-kernel.test.ts',
+];
+
 const ALL_RELEASES = 'node-24/all-releases';
 const ALL_PLANTED_BUGS = 'node-24/all-planted-bugs';
 /** The vitest steps that need `--all`. The guests only repeat other tests on an emulated processor. */
@@ -64,12 +78,12 @@ const TAG_FILTERS: Record<Selection, string[]> = {
   untagged: ['--tagsFilter', `!${RELEASE_TAG}`],
 };
 
-/** Returns which tests of a file the release tier runs. It repeats those of CI only if a new seed changes them. */
+/** Returns which tests of a file the release tier runs. It repeats those of CI only for a new seed, or as a preparation. */
 function selectionIn(path: string): Selection | 'none' {
   if (suiteOf(path) === 'release') return 'all';
   // Here the seed only chooses among the tagged tests.
   if (SAMPLE_SIZES.has(path)) return 'tagged';
-  if (usesSeed(path)) return 'all';
+  if (usesSeed(path) || SEQUENTIAL_FILES.includes(path)) return 'all';
   return hasReleaseTags(path) ? 'tagged' : 'none';
 }
 
