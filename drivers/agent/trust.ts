@@ -2,9 +2,10 @@
  * Checks that only root can modify a program. Any other user who can write to it, or to a parent directory, would gain
  * root when baton runs it.
  */
-import { accessSync, constants, lstatSync, readlinkSync } from 'node:fs';
+import { constants, lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import type { AgentOutcome } from '../../src/core/input.js';
+import { isAccessDenied } from '../file-access.js';
 import { findMountOf } from '../keeper/mounts.js';
 
 const WRITABLE_BY_OTHERS = 0o002;
@@ -34,19 +35,10 @@ export const whyProgramIsUnsafeToRun = (program: string): string | null => refus
  * proves nothing, because commands run with other rights than the caller has.
  */
 export function refusalOfMount(program: string): Refusal | null {
-  const mount = isExecutionDenied(program) ? findMountOf(program) : undefined;
+  const mount = isAccessDenied(program, constants.X_OK) ? findMountOf(program) : undefined;
   if (!mount?.options.includes('noexec')) return null;
   const text = `${program} is on ${mount.point}, which is mounted with noexec`;
   return { how: 'refused', text, noexecMount: mount.point };
-}
-
-function isExecutionDenied(program: string): boolean {
-  try {
-    accessSync(program, constants.X_OK);
-    return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EACCES';
-  }
 }
 
 function walk(path: string, links: number): string | null {
