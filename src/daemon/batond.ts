@@ -400,8 +400,8 @@ class Daemon {
   /** Adds this thread's alarms and the state of the configuration file on disk to the engine's status. */
   async #status(): Promise<DaemonStatus> {
     const [daemon, diskFile] = await Promise.all([this.#engine.status(this.#options.shadow), this.#files.onDisk()]);
-    this.#checkProcessVisibility();
     const processHiding = findProcessHiding();
+    this.#checkProcessVisibility(processHiding);
     const status = { ...daemon.status, alarms: this.#alarms.mergedWith(daemon.status.alarms) };
     return {
       ...daemon,
@@ -411,8 +411,8 @@ class Daemon {
     };
   }
 
-  #checkProcessVisibility(): void {
-    const blind = findBlindProcessChecks(this.#cluster, this.#node);
+  #checkProcessVisibility(hiding = findProcessHiding()): void {
+    const blind = findBlindProcessChecks(this.#cluster, this.#node, hiding);
     if (blind === null) this.#alarms.clear('processes-hidden');
     else this.#alarms.raise('processes-hidden', blind);
   }

@@ -3,7 +3,7 @@ import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
 import type { Cluster } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { processNameOfCheck } from '../../core/configured/check-kinds.js';
-import type { AlarmFacts } from '../../core/reporting/alarm.js';
+import type { AlarmFacts, ProcessHiding } from '../../core/reporting/alarm.js';
 import { describeProcessHiding } from '../../render/wording/process-hiding.js';
 import type { CommandFinding } from './command-readiness.js';
 
@@ -18,8 +18,11 @@ function packagesWithProcessCheck({ packages }: Cluster, node: string): string[]
 }
 
 /** Returns null unless the node has a `process` check and this process cannot see the others. */
-export function findBlindProcessChecks(cluster: Cluster, node: string): AlarmFacts['processes-hidden'] | null {
-  const hiding = findProcessHiding();
+export function findBlindProcessChecks(
+  cluster: Cluster,
+  node: string,
+  hiding: ProcessHiding | null,
+): AlarmFacts['processes-hidden'] | null {
   if (hiding === null) return null;
   const packages = packagesWithProcessCheck(cluster, node);
   return packages.length === 0 ? null : { ...hiding, packages };
@@ -27,6 +30,6 @@ export function findBlindProcessChecks(cluster: Cluster, node: string): AlarmFac
 
 /** `baton apply` makes this check inside batond's sandbox. What a user other than root can see says nothing about batond. */
 export function checkProcessVisibility(cluster: Cluster, node: string): CommandFinding[] {
-  const blind = process.getuid?.() === 0 ? findBlindProcessChecks(cluster, node) : null;
+  const blind = process.getuid?.() === 0 ? findBlindProcessChecks(cluster, node, findProcessHiding()) : null;
   return blind === null ? [] : [{ severity: 'warning', ...describeProcessHiding(blind) }];
 }
