@@ -17,6 +17,7 @@ import { programsInStartOrder } from '../../core/placement/programs.js';
 const UNIT = 'baton-shutdown-drain.service';
 /** The unit cannot be removed when the configuration changes, so it acts only while the run directory has this file. */
 const MARKER = 'stop-first';
+const MARKER_CONTENT = `${JSON.stringify({ format: 1 })}\n`;
 
 /** Whether a program of each kind is stopped by a command that is not baton's own. */
 const HAS_FOREIGN_STOP: Record<PackageProgram['kind'], boolean> = {
@@ -47,7 +48,7 @@ function mayWaitForServices(pkg: Package, node: string): boolean {
 export async function updateShutdownOrder(cluster: Cluster, node: string, runDir: string): Promise<void> {
   const marker = resolve(runDir, MARKER);
   if (!shouldStopBeforeServices(cluster, node)) return rmSync(marker, { force: true });
-  replaceFileSync(marker, '', { mode: 0o644, ignoreExisting: true, volatile: true });
+  replaceFileSync(marker, MARKER_CONTENT, { mode: 0o644, ignoreExisting: true, volatile: true });
   await createUnitIfMissing(marker);
 }
 
