@@ -3,6 +3,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../src/core/base/back-off.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { PRIMARY_NICS, type PrimaryNic, DebianServer } from './server.js';
@@ -162,13 +163,16 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
   const runs = asRoot && hasSystemd && existsSync(program);
   let server: DebianServer;
   const run = (line: string): string => server.machine.run(line);
-  const allHome = (): Promise<void> =>
+  const expectOnPrimaries = (): void => {
+    for (const primary of PRIMARY_NICS) expectOn(server, primary, primary.nic);
+    expect(server.ip('route show')).not.toMatch(/eth1|eth4|proto 182/);
+  };
+  const allHome = (patience = PATIENCE): Promise<void> =>
     vi.waitFor(() => {
-      for (const primary of PRIMARY_NICS) expectOn(server, primary, primary.nic);
-      expect(server.ip('route show')).not.toMatch(/eth1|eth4|proto 182/);
+      expectOnPrimaries();
       const { ok, text } = server.machine.try('baton status --check');
       expect(ok, text).toBe(true);
-    }, PATIENCE);
+    }, patience);
   const onStandbys = (): Promise<void> =>
     vi.waitFor(() => {
       for (const primary of PRIMARY_NICS) if (primary.standby) expectOn(server, primary, primary.standby);
@@ -235,7 +239,10 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
         run(restart);
         await onStandbys();
         cables('up');
-        await allHome();
+        await vi.waitFor(expectOnPrimaries, PATIENCE);
+        // netplan configures an unplugged interface twice, which can take enough repairs to raise `rival-manager`.
+        const alarmMs = name === 'netplan' ? REPAIR_BACK_OFF_RESET_MS : 0;
+        await allHome({ ...PATIENCE, timeout: PATIENCE.timeout + alarmMs });
       },
     );
   });
