@@ -181,6 +181,33 @@ test.each([
   );
 });
 
+test.each<{ bond: 'lacp' | 'active-backup'; node: string; down: [number, number][]; is: string }>([
+  { bond: 'lacp', node: 'alpha', down: [], is: 'trade-off' },
+  { bond: 'lacp', node: 'alpha', down: [[10, 20]], is: 'worse' },
+  { bond: 'lacp', node: 'beta', down: [], is: 'worse' },
+  { bond: 'active-backup', node: 'alpha', down: [], is: 'worse' },
+])('a move off alpha with a dead $bond member on $node and the downtime $down is $is', ({ bond, node, down, is }) => {
+  const history = historyOf([{ text: `drop out ${node}.eth1`, node, fromMs: 7000 }]);
+  history.site.bond = { kind: bond };
+  const candidate = withResetAt(10, played(MOVES, down));
+  expect(judgePlays({ history, candidate, reference: STAYS })).toMatchObject({ is });
+});
+
+test.each([
+  { text: 'loss 5% beta.eth0 both', is: 'trade-off' },
+  { text: 'loss 5% beta.eth0 both', repairedMs: 30_000, is: 'worse' },
+  { text: 'loss 5% beta.hb0 both', is: 'worse' },
+  { text: 'loss 20% beta.eth0 in', is: 'worse' },
+  { text: 'loss 20% beta.eth0 both', is: 'worse' },
+])('a move from a passing loss of 20% to $text, repaired at $repairedMs, is $is', ({ is, ...fault }) => {
+  const history = historyOf([
+    { text: 'loss 20% alpha.eth0 out', node: 'alpha', fromMs: 7000, repairedMs: 20_000 },
+    { ...fault, node: 'beta', fromMs: 7000 },
+  ]);
+  const [candidate, reference] = [played(MOVES, [[7, 50]]), played({ 0: 'alpha' }, [[7, 20]])];
+  expect(judgePlays({ history, candidate, reference })).toMatchObject({ is });
+});
+
 test.each([
   { worseWith: [1], is: 'no-worse' },
   { worseWith: [1, 3], is: 'worse' },

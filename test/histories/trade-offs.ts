@@ -3,6 +3,7 @@
  * the injected faults and from the nodes that the switch saw answering, and never from a daemon's own state.
  */
 import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
+import { FIRST_HOLD_MS } from '../../src/core/health/quality/pace.js';
 import type { Ms } from '../../src/core/input.js';
 import { clip, type Period } from '../../src/simulation/downtime/periods.js';
 import { isGateway } from '../matrix/sites.js';
@@ -134,6 +135,31 @@ function staysOnBlockedNodes({ history, candidate: { stays } }: Comparison): Per
   return [...clip([second], whileBlocked([second.node])), ...clip(later, whileBlocked(both))];
 }
 
+function movesOffDeadBondMembers(comparison: Comparison): Stay[] {
+  const kind = comparison.history.site.bond?.kind;
+  return kind === 'lacp' || kind === 'mlag' ? movesAfter(comparison, /^drop \w+ \w+\.eth/) : [];
+}
+
+/** Returns the share of round trips that a `loss` fault spoils, or 0 for any other fault and for a heartbeat link. */
+function roundTripLoss({ text }: TimedFault): number {
+  const [, percent = 0, direction] = /^loss (\d+)% \w+\.(?:eth|wan)\d (\w+)/.exec(text) ?? [];
+  return 1 - (1 - Number(percent) / 100) ** (direction === 'both' ? 2 : 1);
+}
+
+/** Returns the time for which a package stays on the less lossy of two nodes, after only the other has been repaired. */
+function staysOnLessLossyNodes({ history, candidate }: Comparison): Period[] {
+  const worstLossAt = (node: string, atMs: Ms): TimedFault | undefined =>
+    history.faults
+      .filter((fault) => fault.node === node && roundTripLoss(fault) > 0 && isActiveAt(fault, atMs))
+      .sort((a, b) => roundTripLoss(b) - roundTripLoss(a))[0];
+  return firstVisits(candidate).flatMap((stay) => {
+    const left = worstLossAt(stay.from, stay.fromMs);
+    const met = worstLossAt(stay.node, stay.fromMs);
+    if (left?.repairedMs === undefined || met === undefined || roundTripLoss(met) >= roundTripLoss(left)) return [];
+    return clip([stay], { fromMs: left.repairedMs, toMs: met.repairedMs ?? Infinity });
+  });
+}
+
 /** A trade-off with this bound excuses the resets and restarts of a move, but no downtime. */
 const ONLY_DISRUPTION: Ms = 0;
 
@@ -147,6 +173,11 @@ export const TRADE_OFFS = {
     reason: 'Real clients need large frames, although the simulated ones send only small packets and lose nothing.',
     boundMs: ONLY_DISRUPTION,
     find: (comparison) => movesAfter(comparison, /^small-frames/),
+  },
+  'dead-bond-member-left': {
+    reason: 'A dead LACP member cuts off a share of real clients, although the hash can spare the few simulated ones.',
+    boundMs: ONLY_DISRUPTION,
+    find: movesOffDeadBondMembers,
   },
   'shared-switch-flaps': {
     reason:
@@ -181,6 +212,12 @@ export const TRADE_OFFS = {
       'A link that has just flapped has not shown that it is better, and links that flap in turn must not be chased.',
     boundMs: FLAP_AVOIDED_MS,
     find: refusedReturns,
+  },
+  'lossy-on-two-nodes': {
+    reason:
+      'Nobody can foresee that the worse of two lossy links is repaired first, and it must then prove to be clean.',
+    boundMs: FIRST_HOLD_MS,
+    find: staysOnLessLossyNodes,
   },
   'blocked-on-two-nodes': {
     reason: 'A package whose move has not helped stays, because nothing shows which other node has been repaired.',
