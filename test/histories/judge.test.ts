@@ -12,6 +12,7 @@ function played(arrivals: Record<number, string>, down: [number, number][], held
     stays: entries.map((stay, i) => ({ ...stay, toMs: entries[i + 1]?.fromMs ?? END_MS })),
     clients: [{ downtime: down.map(([from, to]) => ({ fromMs: from * 1000, toMs: to * 1000 })), resets: [] }],
     restarts: [],
+    usesUplink: false,
     held: [{ fromMs: 0, toMs: heldUntil * 1000 }],
   };
 }
@@ -88,6 +89,18 @@ test.each([
     candidate: withResetAt(10, played(MOVES, [])),
     faults: [{ text: 'drop-multicast in alpha.eth0', node: 'alpha', fromMs: 7000 }],
     verdict: { is: 'trade-off', kinds: ['multicast-loss-left'] },
+  },
+  {
+    why: 'the reset follows a loss on the uplink',
+    candidate: { ...withResetAt(10, played(MOVES, [])), usesUplink: true },
+    faults: [{ text: 'loss 20% alpha.wan0 both', node: 'alpha', fromMs: 7000 }],
+    verdict: { is: 'trade-off', kinds: ['faulty-uplink-left'] },
+  },
+  {
+    why: 'the package does not use that uplink',
+    candidate: withResetAt(10, played(MOVES, [])),
+    faults: [{ text: 'loss 20% alpha.wan0 both', node: 'alpha', fromMs: 7000 }],
+    kind: 'needless-disruption',
   },
   {
     why: 'the candidate has less downtime, but is down at the end',

@@ -1,6 +1,6 @@
 /** Plays a history in the simulator, and reports what the clients and the switch saw. Each contender has a bundle of this file. */
 import type { OwnershipInterval } from '../../drivers/lab.js';
-import { packageAddresses } from '../../drivers/scenario/floating.js';
+import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../../src/core/input.js';
@@ -30,6 +30,8 @@ export interface Play {
   stays: Stay[];
   /** The periods in which any node answered for the virtual IP. */
   held: Period[];
+  /** Whether the package also has an address on the outer network of a gateway. */
+  usesUplink: boolean;
 }
 
 function staysOf(holds: readonly OwnershipInterval[]): Stay[] {
@@ -71,6 +73,7 @@ function observe(lab: SimulatorLab, scenario: Scenario, clients: readonly string
     restarts: restartsOf(lab, name, stays),
     stays,
     held,
+    usesUplink: floatingAddresses(scenario).some((it) => it.package === name && it.net === 'wan'),
   };
 }
 

@@ -179,6 +179,11 @@ export const TRADE_OFFS = {
     boundMs: ONLY_DISRUPTION,
     find: movesOffDeadBondMembers,
   },
+  'faulty-uplink-left': {
+    reason: 'Real clients need the uplink of a gateway, although the simulated ones use only its inner address.',
+    boundMs: ONLY_DISRUPTION,
+    find: (comparison) => (comparison.candidate.usesUplink ? movesAfter(comparison, /\.wan0\b/) : []),
+  },
   'shared-switch-flaps': {
     reason:
       'Without a ping target or a gateway, a standby that keeps its carrier cannot know that it shares the outages.',
