@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';
-import { committedFileDigests, ONLY_CODE } from './file-digests.js';
+import { committedFileDigests, ONLY_CODE, releaseSeed } from './file-digests.js';
 import { StepRunner, type Step } from './step.js';
 
 let repository: string;
@@ -61,4 +61,16 @@ test.each([
 ])('a commit that changes $what repeats the steps $repeated', async ({ change, repeated }) => {
   change();
   expect(await stepsAfterCommit()).toEqual(repeated);
+});
+
+test.each([
+  { path: 'src/node.ts', isNew: true },
+  { path: 'drivers/driver.ts', isNew: true },
+  { path: 'src/README.md', isNew: false },
+  { path: 'test/kit.ts', isNew: false },
+])('a commit that changes $path draws a new seed: $isNew', async ({ path, isNew }) => {
+  const before = releaseSeed(repository);
+  write(path, 'second');
+  await stepsAfterCommit();
+  expect(releaseSeed(repository) !== before).toBe(isNew);
 });

@@ -18,12 +18,18 @@ export function isInput(path: string, { manual, testFiles }: StepInputs): boolea
 }
 
 /** Reads the last commit, and returns a function that digests the names, modes and contents of a step's inputs there. */
-export function committedFileDigests(repository: string): (inputs: StepInputs) => string {
+export function committedFileDigests(repository: string, ...directories: string[]): (inputs: StepInputs) => string {
   const options = { cwd: repository, encoding: 'utf8', maxBuffer: 1 << 26 } as const;
   // Each entry is "MODE TYPE OBJECT<tab>PATH".
-  const entries = execFileSync('git', ['ls-tree', '-r', '-z', 'HEAD'], options).split('\0');
+  const entries = execFileSync('git', ['ls-tree', '-r', '-z', 'HEAD', ...directories], options).split('\0');
   return (inputs) => {
     const read = entries.filter((entry) => isInput(entry.slice(entry.indexOf('\t') + 1), inputs));
     return createHash('sha256').update(read.join('\0')).digest('hex').slice(0, 12);
   };
+}
+
+/** Only a change to the product draws new seeds, so a fix to a test must pass with the seed on which it failed. */
+export function releaseSeed(repository: string): number {
+  const digest = committedFileDigests(repository, 'src', 'drivers')(ONLY_CODE);
+  return Number.parseInt(digest.slice(0, 7), 16);
 }

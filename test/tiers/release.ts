@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { committedFileDigests, ONLY_CODE } from './file-digests.js';
+import { committedFileDigests, ONLY_CODE, releaseSeed } from './file-digests.js';
 import { isInDefaultSelection, releaseSteps } from './release-steps.js';
 import { StepRunner, type Step } from './step.js';
 
@@ -51,8 +51,7 @@ const { selectsAll, list, jobs, filters } = parseOptions();
 const digestOf = committedFileDigests('.');
 const codeDigest = digestOf(ONLY_CODE);
 const codeDirectory = `/var/cache/baton-tests/results/${codeDigest}`;
-// Each version of the code gets fresh seeds. A resumed run gets the same ones, also after a change to a test file or the manual.
-const seed = Number.parseInt(codeDigest.slice(0, 7), 16);
+const seed = releaseSeed('.');
 const all = releaseSteps(seed, join(codeDirectory, 'pictures'));
 const unknown = filters.find((filter) => !all.some(({ name }) => name.includes(filter)));
 if (unknown !== undefined) refuse(`No step has "${unknown}" in its name. --list shows the steps.`);
