@@ -27,6 +27,7 @@ const COMMITS = {
   '0.7.0': '90f5ad6',
   '0.8.0': 'fbbae68',
   '0.9.0': '98918a0',
+  '0.10.0': 'fecebef',
 };
 export type Release = keyof typeof COMMITS;
 export const RELEASES = Object.keys(COMMITS) as Release[];
