@@ -2,11 +2,9 @@
  * Checks that only root can modify a program. Any other user who can write to it, or to a parent directory, would gain
  * root when baton runs it.
  */
-import { constants, lstatSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import type { AgentOutcome } from '../../src/core/input.js';
-import { isAccessDenied } from '../file-access.js';
-import { findMountOf } from '../keeper/mounts.js';
 
 const WRITABLE_BY_OTHERS = 0o002;
 const WRITABLE_BY_GROUP = 0o020;
@@ -20,7 +18,7 @@ export type Refusal = Extract<AgentOutcome, { how: 'refused' }>;
 export function refusalOfProgram(program: string): Refusal | null {
   try {
     const text = isAbsolute(program) ? walk(resolve(program), 0) : `${program} is not an absolute path`;
-    return text === null ? refusalOfMount(program) : { how: 'refused', text };
+    return text === null ? null : { how: 'refused', text };
   } catch (error) {
     const { code, path } = error as NodeJS.ErrnoException;
     const text = `${path ?? program} cannot be accessed: ${code ?? String(error)}`;
@@ -29,17 +27,6 @@ export function refusalOfProgram(program: string): Refusal | null {
 }
 
 export const whyProgramIsUnsafeToRun = (program: string): string | null => refusalOfProgram(program)?.text ?? null;
-
-/**
- * Returns a refusal if the kernel does not execute the program because of a noexec mount. A denial for any other reason
- * proves nothing, because commands run with other rights than the caller has.
- */
-export function refusalOfMount(program: string): Refusal | null {
-  const mount = isAccessDenied(program, constants.X_OK) ? findMountOf(program) : undefined;
-  if (!mount?.options.includes('noexec')) return null;
-  const text = `${program} is on ${mount.point}, which is mounted with noexec`;
-  return { how: 'refused', text, noexecMount: mount.point };
-}
 
 function walk(path: string, links: number): string | null {
   if (links > LINKS_MAX) return `${path} has too many levels of symbolic links`;

@@ -12,7 +12,7 @@ import { packageRoot } from '../../src/config/version.js';
 type Device = NonNullable<ProgramRun['device']>;
 type Mount = NonNullable<RunProgramAction['mount']>;
 
-/** A line of /proc/self/mountinfo. `number` is `MAJOR:MINOR`, with major 0 for btrfs and for file systems without a device. */
+/** A line of /proc/PID/mountinfo. `number` is `MAJOR:MINOR`, with major 0 for btrfs and for file systems without a device. */
 interface TableEntry {
   number: string;
   point: string;
@@ -44,7 +44,7 @@ export function programMount({ mount, run, command }: RunProgramAction): Mount |
  * disappeared, the configured device is returned.
  */
 export function findMountedDevice(mount: Mount, hasMounted: boolean): Device | null | undefined {
-  const table = readTable();
+  const table = readTable('self');
   const point = resolveLinks(mount.point, table);
   const entry = table.findLast((it) => it.point === point && it.type !== 'autofs');
   const configured = devicePath(mount.device ?? '');
@@ -56,9 +56,13 @@ export function findMountedDevice(mount: Mount, hasMounted: boolean): Device | n
   return describeDevice(entry.source, entry.type === 'btrfs' ? deviceNumber(entry.source) : entry.number) ?? null;
 }
 
-/** Returns the mount that holds the path. */
+/**
+ * Returns the mount that holds the path for process 1, because commands share its mounts and not those of batond's sandbox.
+ * If hidepid hides that process, the mounts of this one are used.
+ */
 export function findMountOf(path: string): TableEntry | undefined {
-  const table = readTable();
+  const tableOfInit = readTable('1');
+  const table = tableOfInit.length > 0 ? tableOfInit : readTable('self');
   const real = join(resolveLinks(path, table), '/');
   const above = table.filter(({ point }) => real.startsWith(join(point, '/')));
   return above.sort((a, b) => a.point.length - b.point.length).at(-1);
@@ -89,10 +93,10 @@ function deviceNumber(path: string): string | undefined {
   return `${(rdev >> 8n) & 0xfffn}:${(rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)}`;
 }
 
-function readTable(): TableEntry[] {
+function readTable(pid: '1' | 'self'): TableEntry[] {
   const unescape = (field: string): string =>
     field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
-  return (attempt(() => readFileSync('/proc/self/mountinfo', 'utf8')) ?? '').split('\n').flatMap((line) => {
+  return (attempt(() => readFileSync(`/proc/${pid}/mountinfo`, 'utf8')) ?? '').split('\n').flatMap((line) => {
     const [, number, point = '', ofMount = '', type = '', source = '', ofFileSystem = ''] =
       /^\S+ \S+ (\S+) \S+ (\S+) (\S+).*? - (\S+) (\S*) ?(\S*)/.exec(line) ?? [];
     const options = `${ofMount},${ofFileSystem}`.split(',');

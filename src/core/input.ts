@@ -201,14 +201,14 @@ export type GateOutcome = { ok: true } | { ok: false; why: 'late' } | { ok: fals
 /**
  * Describes how a command ended. With `timed-out` and `ended` (by `end-agent`, or because the daemon exited), its
  * process group was killed. With `refused`, it was never run and `text` gives the reason.
- * `isMissing` means that the program does not exist. `noexecMount` is the mount point that forbids its execution.
+ * `isMissing` means that the program does not exist.
  */
 export type AgentOutcome =
   | { how: 'exited'; code: number }
   | { how: 'killed'; signal: string }
   | { how: 'timed-out' }
   | { how: 'ended' }
-  | { how: 'refused'; text: string; isMissing?: true; noexecMount?: string };
+  | { how: 'refused'; text: string; isMissing?: true };
 
 /** Describes why one attempt of a check did not pass. `error` passes on an error code or message from outside baton. */
 export type CheckFailure =

@@ -7,7 +7,7 @@ import { open, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { programPathOnThisHost } from '../../drivers/agent/program-path.js';
 import { runCommandInSandbox } from '../../drivers/agent/run-once.js';
-import { whyProgramIsUnsafeToRun } from '../../drivers/agent/trust.js';
+import { whyProgramCannotRun } from '../../drivers/agent/expected-refusal.js';
 import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
 import type { PackagePrerequisites, Input, Ms } from '../core/input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
@@ -77,7 +77,7 @@ export async function prerequisiteDigest({ kind, name, user }: Prerequisite): Pr
   switch (kind) {
     case 'command': {
       const path = programPathOnThisHost(name);
-      if (whyProgramIsUnsafeToRun(path) === null) return scriptDigest(path).catch(() => null);
+      if (whyProgramCannotRun(path) === null) return scriptDigest(path).catch(() => null);
       // batond may be unable to read another user's script, so its content is not compared.
       return user === undefined || typeof (await checkUserCanRun(name, user)) === 'string' ? null : PRESENT;
     }

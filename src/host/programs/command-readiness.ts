@@ -11,7 +11,7 @@ import { programsInStartOrder } from '../../core/placement/programs.js';
 import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { commandOfReceiver } from '../../config/model/notification.js';
-import { refusalOfMount } from '../../../drivers/agent/trust.js';
+import { refusalOfMount } from '../../../drivers/agent/expected-refusal.js';
 import { noexecFix } from './noexec-fix.js';
 import type { HostFinding } from '../finding.js';
 

@@ -3,7 +3,7 @@
  * show up before a failover.
  */
 import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
-import { refusalOfProgram, whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import { expectedRefusalOf, whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
@@ -20,7 +20,7 @@ import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { noexecFix } from './noexec-fix.js';
 
 export type { ProgramFinding };
-export { whyProgramIsUnsafeToRun };
+export { whyProgramCannotRun };
 
 export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode): Promise<ProgramFinding[]> {
   const found: ProgramFinding[] = [];
@@ -60,7 +60,7 @@ function checkCommandPermissions(pkg: Package, self: ClusterNode): ProgramFindin
     ...hooksOnNode(pkg, self.name).flatMap(({ command, user }) => (user === undefined ? command[0]! : [])),
   ];
   return [...new Set(paths)].flatMap((path): ProgramFinding[] => {
-    const refusal = refusalOfProgram(path);
+    const refusal = expectedRefusalOf(path);
     if (refusal === null) return [];
     const fix = noexecFix(refusal) ?? `${path} must be an executable file that only root can change`;
     return [{ severity: 'error', text: `a command of package ${pkg.name} cannot be run: ${refusal.text}`, fix }];

@@ -1,7 +1,7 @@
 /** Checks that this host can claim its packages' provider addresses, because a standby does not try before a failover. */
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
-import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import { whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
 import { readEnvironmentFile } from '../../../drivers/provider/environment-file.js';
 import { findCli } from '../../../drivers/provider/provider-cli.js';
 import { resolveShippedCommand, SHIPPED_COMMANDS } from '../../../drivers/provider/shipped.js';
@@ -25,11 +25,10 @@ export function checkProviderCommands({ name, providerAddresses = [] }: Package)
 
 function whyCommandsCannotRun({ provider, commands, environmentFile }: ProviderAddress): string | null {
   if (provider === undefined)
-    return whyProgramIsUnsafeToRun(commands.claim[0]!) ?? whyProgramIsUnsafeToRun(commands.holder[0]!);
+    return whyProgramCannotRun(commands.claim[0]!) ?? whyProgramCannotRun(commands.holder[0]!);
   try {
     const variables = environmentFile === undefined ? {} : readEnvironmentFile(environmentFile);
-    findCli(SHIPPED_COMMANDS[provider].cli, variables['PATH'] ?? CLEAN_ENVIRONMENT.PATH);
-    return null;
+    return whyProgramCannotRun(findCli(SHIPPED_COMMANDS[provider].cli, variables['PATH'] ?? CLEAN_ENVIRONMENT.PATH));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     // The commands run with root's normal rights, which the caller may lack.

@@ -3,7 +3,7 @@
  * configured to do.
  */
 import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
-import { refusalOfProgram, type Refusal } from '../../../drivers/agent/trust.js';
+import { expectedRefusalOf, type ExpectedRefusal } from '../../../drivers/agent/expected-refusal.js';
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
@@ -57,7 +57,7 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   };
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
-      const refusal = refusalOfProgram(fenceAgentPath(agent));
+      const refusal = expectedRefusalOf(fenceAgentPath(agent));
       if (refusal !== null)
         return {
           findings: [unusableAgentFinding(agent, refusal)],
@@ -83,7 +83,7 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   };
 }
 
-function unusableAgentFinding(agent: FenceAgent, refusal: Refusal): FenceFinding {
+function unusableAgentFinding(agent: FenceAgent, refusal: ExpectedRefusal): FenceFinding {
   const fix = refusal.isMissing
     ? 'agent' in agent.run
       ? 'run: apt-get install fence-agents'

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
-import { whyProgramIsUnsafeToRun } from '../../../host/programs/program-readiness.js';
+import { whyProgramCannotRun } from '../../../host/programs/program-readiness.js';
 import { runToolSync } from '../../../../drivers/host-tool.js';
 
 export interface InspectedProgram {
@@ -34,7 +34,7 @@ export const thisHost: ImportHost = {
     const stat = existsSync(path) ? statSync(path) : null;
     if (!stat?.isFile()) return null;
     const isExecutable = (stat.mode & 0o111) !== 0;
-    return { isExecutable, whyUnsafe: isExecutable ? whyProgramIsUnsafeToRun(path) : null, ...readScript(path) };
+    return { isExecutable, whyUnsafe: isExecutable ? whyProgramCannotRun(path) : null, ...readScript(path) };
   },
   hasUser: (name) => runToolSync('id', ['-u', name], { timeoutMs: 10_000 }).code === 0,
 };
