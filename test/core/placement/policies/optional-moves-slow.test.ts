@@ -1,35 +1,9 @@
 /** Tests the safeguards of optional moves on the sites of the fault matrix, where a client keeps trying the package's ports. */
 import { describe, expect, test } from 'vitest';
-import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { parseScenario } from '../../../../src/simulation/load.js';
-import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING, type Site } from '../../../matrix/sites.js';
-import { startLabAtOnce } from '../../../kit/simulator.js';
+import { VIRTUAL_IP, type Site } from '../../../matrix/sites.js';
+import { flap, startSite } from './site-lab.js';
 
 const TWO_PORTS = { ports: [80, 443], reachability: { failover: true } };
-const flap = (node: string, times: number): string => `flap ${node}.eth0 1s 1s ${times}`;
-
-async function start(settings: Site['settings'] = {}, site: Partial<Site> = {}) {
-  const keys = scenarioKeysOf({ nics: ['eth0'], ...site, settings: { cluster: { timing: VM_TIMING }, ...settings } });
-  const lab = await startLabAtOnce(
-    parseScenario(JSON.stringify({ title: 'moves', ...keys, steps: [], until: '1s' }), 'moves.yaml'),
-  );
-  lab.network.clients.get('client')!.ports.use([VIRTUAL_IP]);
-  const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
-  const inject = (fault: string) => lab.injectFault(parseFault(fault));
-  await wait(12);
-  return {
-    lab,
-    wait,
-    inject,
-    heal: (fault: string) => lab.clearFault(parseFault(fault)),
-    play: (fault: string, seconds: number) => inject(fault).then(() => wait(seconds)),
-    avoided: async () => (await lab.status('beta'))!.avoided ?? [],
-    moves: () =>
-      lab
-        .journal()
-        .flatMap(({ event, from, to, cause }) => (event === 'placed' && from && to !== 'halt' ? `${cause} ${to}` : [])),
-  };
-}
 
 describe('a move into a firewall is undone, and is not repeated', () => {
   test.for([
@@ -37,7 +11,7 @@ describe('a move into a firewall is undone, and is not repeated', () => {
     { why: 'the old node is still lossy', fault: 'loss 20% alpha.eth0', cause: 'lossy-link', settings: {} },
     { why: 'another port was lost', fault: 'block-port alpha 443', cause: 'probe-failed', settings: TWO_PORTS },
   ])('if $why', async ({ fault, cause, settings }) => {
-    const { inject, play, moves, avoided } = await start({ package: settings });
+    const { inject, play, moves, avoided } = await startSite({ package: settings });
     await inject('block-port beta 80');
     await play(fault, 45);
     expect(moves()).toEqual([`${cause} beta`, 'moved-back alpha']);
@@ -47,14 +21,14 @@ describe('a move into a firewall is undone, and is not repeated', () => {
   });
 
   test('also on the way to a third node', async () => {
-    const { inject, play, moves } = await start({ cluster: {} }, { quorum: 'three-nodes' });
+    const { inject, play, moves } = await startSite({ cluster: {} }, { quorum: 'three-nodes' });
     await inject('block-port beta 80');
     await play('loss 20% alpha.eth0', 20);
     expect(moves()).toEqual(['lossy-link beta', 'moved-back alpha', 'lossy-link gamma']);
   });
 
   test('until the operator reports the repair', async () => {
-    const { lab, inject, heal, play, wait, moves } = await start();
+    const { lab, inject, heal, play, wait, moves } = await startSite();
     await inject('block-port beta 80');
     await play(flap('alpha', 30), 25);
     await heal('block-port beta 80');
@@ -64,7 +38,7 @@ describe('a move into a firewall is undone, and is not repeated', () => {
   });
 
   test('but the avoided node still takes over from a dead one at once', async () => {
-    const { lab, inject, play, moves } = await start();
+    const { lab, inject, play, moves } = await startSite();
     await inject('block-port beta 80');
     await play(flap('alpha', 12), 26);
     expect(moves().at(-1)).toBe('moved-back alpha');
@@ -74,7 +48,7 @@ describe('a move into a firewall is undone, and is not repeated', () => {
 });
 
 test('a move for a failed port stands if that port alone fails on the new node too', async () => {
-  const { inject, play, moves } = await start({ package: TWO_PORTS });
+  const { inject, play, moves } = await startSite({ package: TWO_PORTS });
   await inject('block-port beta 443');
   await play('block-port alpha 443', 35);
   expect(moves()).toEqual(['probe-failed beta']);
@@ -84,7 +58,7 @@ test(
   'a package whose clients get no answer returns to a lossy node long after its trial',
   { tags: 'release' },
   async () => {
-    const { play, moves } = await start();
+    const { play, moves } = await startSite();
     await play('loss 20% alpha.eth0', 85);
     await play('block-port beta 80', 20);
     expect(moves()).toEqual(['lossy-link beta', 'probe-failed alpha']);
@@ -92,7 +66,7 @@ test(
 );
 
 test('a package does not chase links that flap in turn, but leaves once the other has stayed up', async () => {
-  const { play, wait, moves } = await start();
+  const { play, wait, moves } = await startSite();
   for (const node of ['alpha', 'beta', 'alpha']) await play(flap(node, 6), 12);
   await play(flap('beta', 25), 25);
   expect(moves()).toEqual(['lossy-link beta']);
@@ -101,7 +75,7 @@ test('a package does not chase links that flap in turn, but leaves once the othe
 });
 
 test('a repeated failback backs off', async () => {
-  const { lab, play, heal, wait, moves, avoided } = await start({
+  const { lab, play, heal, wait, moves, avoided } = await startSite({
     package: { failback: 'automatic', failbackDelay: '1s', movesMax: 20 },
   });
   const backOffs: (number | undefined)[] = [];
@@ -127,13 +101,13 @@ describe('without a ping target', () => {
   const NO_TARGETS = { net: { targets: [] } };
 
   test('a flapping link moves the package, because the gateway answers the standby', async () => {
-    const { play, moves } = await start(NO_TARGETS);
+    const { play, moves } = await startSite(NO_TARGETS);
     await play(flap('alpha', 6), 9);
     expect(moves()).toEqual(['lossy-link beta']);
   });
 
   test("without a gateway, only the active node's flapping moves the package, and its repair does not", async () => {
-    const { play, moves } = await start(NO_TARGETS, { hasNoDefaultRoute: true });
+    const { play, moves } = await startSite(NO_TARGETS, { hasNoDefaultRoute: true });
     await play(flap('beta', 6), 45);
     expect(moves()).toEqual([]);
     await play(flap('alpha', 6), 45);
@@ -148,7 +122,7 @@ describe('without a ping target', () => {
       expected: ['lossy-link beta'],
     },
   ])('if the standby keeps its carrier but shares the outages, $why', async ({ site, expected }) => {
-    const { inject, heal, wait, moves, lab } = await start(NO_TARGETS, site);
+    const { inject, heal, wait, moves, lab } = await startSite(NO_TARGETS, site);
     const faults = ['cut alpha.eth0', 'switch-mute left'];
     for (let i = 0; i < 10; i++) {
       for (const fault of faults) await inject(fault);
