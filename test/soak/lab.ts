@@ -126,7 +126,7 @@ export class SoakLab {
       statements.reports[machine.name] = Object.fromEntries(
         packages.map(({ name, outages }) => [
           name,
-          outages.map(({ time, ms, bound }) => ({ from: Date.parse(time) - wallClockAtZero, ms, bound })),
+          outages.map(({ time, ...outage }) => ({ ...outage, from: Date.parse(time) - wallClockAtZero })),
         ]),
       );
     }

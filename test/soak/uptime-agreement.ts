@@ -1,14 +1,30 @@
 /** Compares the outages in each node's uptime report with those that the client saw, one by one. */
 import type { Outage as ReportEntry } from '../../src/uptime/report.js';
-import { PROBE_EVERY_MS, seconds, SERVICE_DETECTION_MS, SERVICE_PACKAGES, SERVICES, type Outage } from './judge.js';
+import {
+  PROBE_EVERY_MS,
+  seconds,
+  SERVICE_DETECTION_MS,
+  SERVICE_PACKAGES,
+  SERVICES,
+  type Outage,
+  type Service,
+} from './judge.js';
 
 /** `from` is in the client's time. */
-export type ReportedOutage = Pick<ReportEntry, 'ms' | 'bound'> & { from: number };
+export type ReportedOutage = Pick<ReportEntry, 'ms' | 'bound' | 'partial'> & { from: number };
 /** The outages according to `baton report`, by node and package. */
 export type UptimeReports = Record<string, Record<string, ReportedOutage[]>>;
 
 /** The report counts a program's stop from its beginning, and its start until its end. The program can answer a little longer and earlier. */
 const PROGRAM_MARGIN_MS = 500;
+
+/**
+ * An upper bound can begin too early by the rest of a lease (under 1 s), and end too late by a heartbeat interval (200 ms).
+ * The larger error after `host-off` does not apply, because one server is always on.
+ */
+const UPPER_BOUND_EXCESS_MS = 1000 + 200;
+/** A lower bound lacks the wait for the next health check (2 s) or monitor (10 s), and up to 1 s for its result. */
+const FIRST_SIGN_MS: Record<Service, number> = { haproxy: 3000, redis: 11_000, postgresql: 11_000 };
 
 /** The client's outage lies between two answers, so the real one can be shorter by one interval at each end. */
 const shortestMs = ({ from, to }: Outage): number => to - from - 2 * PROBE_EVERY_MS;
@@ -23,28 +39,45 @@ export function mustBeReported(outage: Outage): boolean {
 const overlaps = (entry: ReportedOutage, { from, to }: Outage): boolean =>
   entry.from < to && entry.from + entry.ms > from;
 
-/** The report may divide an outage into several entries, whose sum then has a bound only if they all have it. */
-function findMismatch(outage: Outage, entries: readonly ReportedOutage[]): string | null {
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** Returns the shortest real outage that the entry can stand for, by "Accuracy" in docs/operating/monitoring.md. */
+function leastMs({ ms, bound }: ReportedOutage): number {
+  return bound === 'at-most' ? Math.max(0, ms - UPPER_BOUND_EXCESS_MS) : ms;
+}
+
+/** Returns the longest real outage that the entry can stand for. A partial entry says that the length is unknown. */
+function mostMs({ ms, bound, partial }: ReportedOutage, service: Service): number {
+  if (bound !== 'at-least') return ms;
+  return partial ? Infinity : ms + FIRST_SIGN_MS[service];
+}
+
+/** The report may divide an outage into several entries, each with its own error. `seen` has all of the client's outages. */
+function findMismatch(outage: Outage, seen: readonly Outage[], reported: readonly ReportedOutage[]): string | null {
+  const entries = reported.filter((entry) => overlaps(entry, outage));
+  const upperBounds = entries.filter(({ bound }) => bound === 'at-most');
+  // A brief outage need not be reported, but it does not excuse an upper bound of any length.
+  if (!mustBeReported(outage) && upperBounds.length === 0) return null;
   if (entries.length === 0) return 'nothing';
-  const ms = entries.reduce((sum, entry) => sum + entry.ms, 0);
+  // An upper bound can span two outages, between which a silent node still answered.
+  const spanned = seen.filter((other) => other === outage || upperBounds.some((entry) => overlaps(entry, other)));
+  const isTooLong = sum(entries.map(leastMs)) > sum(spanned.map(longestMs));
+  const isTooShort =
+    mustBeReported(outage) && sum(entries.map((entry) => mostMs(entry, outage.service))) < shortestMs(outage);
+  if (!isTooShort && !isTooLong) return null;
   const bounds = new Set(entries.map(({ bound }) => bound));
-  const isTooShort = ms < shortestMs(outage) && !bounds.has('at-least');
-  const isTooLong = ms > longestMs(outage) && !bounds.has('at-most');
-  return isTooShort || isTooLong ? `${seconds(ms)} s (${[...bounds].join(', ')})` : null;
+  return `${seconds(sum(entries.map(({ ms }) => ms)))} s (${[...bounds].join(', ')})`;
 }
 
 function compare(seen: readonly Outage[], reported: readonly ReportedOutage[]): string[] {
-  const mismatches = seen.filter(mustBeReported).flatMap((outage) => {
-    const mismatch = findMismatch(
-      outage,
-      reported.filter((entry) => overlaps(entry, outage)),
-    );
+  const mismatches = seen.flatMap((outage) => {
+    const mismatch = findMismatch(outage, seen, reported);
     return mismatch === null
       ? []
       : `${mismatch} for the outage from ${seconds(outage.from)} s to ${seconds(outage.to)} s`;
   });
   const invented = reported
-    .filter(({ ms, bound }) => bound !== 'at-most' && ms > PROBE_EVERY_MS + PROGRAM_MARGIN_MS)
+    .filter((entry) => leastMs(entry) > PROBE_EVERY_MS + PROGRAM_MARGIN_MS)
     .filter((entry) => !seen.some((outage) => overlaps(entry, outage)))
     .map(({ from, ms }) => `an outage of ${seconds(ms)} s at ${seconds(from)} s that the client did not see`);
   return [...mismatches, ...invented];
