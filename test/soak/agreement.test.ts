@@ -30,7 +30,7 @@ const judge = (
   judgeAgreement([OUTAGE], {
     verdicts: [SAMPLE],
     notifications: [...notifications, ...mail],
-    reports: { alpha: { web: [{ from: 14_000, ms: 38_000, bound: 'at-least' }], cache: [], db: [] } },
+    reports: { alpha: { web: [{ from: 12_000, ms: 38_000, bound: 'at-least' }], cache: [], db: [] } },
     ...changes,
   });
 
