@@ -1,5 +1,5 @@
 # This file is the equivalent of a keepalived setup with track scripts, a notify script and a sync group.
-# See docs/getting-started/migrating.md.
+# See docs/deploying/migrating.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

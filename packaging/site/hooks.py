@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[2]
 INDEX = 'docs/README.md'
 SECTIONS = {
     'docs/guide': 'Guide',
-    'docs/getting-started': 'Concepts and deployment',
+    'docs/deploying': 'Concepts and deployment',
     'docs/configuring': 'Configuring',
     'docs/recipes': 'Recipes',
     'docs/operating': 'Operating',

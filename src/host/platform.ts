@@ -4,7 +4,7 @@ import { isSystemdRunning } from '../../drivers/agent/launcher.js';
 import { runTool } from '../../drivers/host-tool.js';
 import type { HostFinding } from './finding.js';
 
-/** The packages enforce the same versions, and docs/getting-started/installation.md lists them. */
+/** The packages enforce the same versions, and docs/deploying/platforms.md lists them. */
 export const MINIMUM_VERSIONS = {
   /** The gate is tested on no older kernel. */
   Linux: '5.10',

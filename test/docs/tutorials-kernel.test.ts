@@ -96,7 +96,7 @@ test.runIf(asRoot && hasSystemd && existsSync('/usr/sbin/keepalived'))(
   async () => {
     const { site, reader } = await bootSite(['eth0']);
     const follow = (...headings: string[]): Promise<void> =>
-      followSections(reader, 'docs/getting-started/migrating.md', headings);
+      followSections(reader, 'docs/deploying/migrating.md', headings);
     for (const [node, priority] of [
       [site.alpha, 150],
       [site.beta, 100],

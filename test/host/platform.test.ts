@@ -31,6 +31,6 @@ test.each([
 });
 
 test('the manual states the minimum versions', () => {
-  const page = readFileSync('docs/getting-started/installation.md', 'utf8');
+  const page = readFileSync('docs/deploying/platforms.md', 'utf8');
   for (const [name, version] of Object.entries(MINIMUM_VERSIONS)) expect(page).toContain(`${name} ${version}`);
 });

@@ -13,7 +13,7 @@ const flatten = (tasks: Task[]): Task[] => tasks.flatMap((task) => (task.block ?
 const tasks = taskFiles.flatMap((name) => flatten(parse(read(`${ROLE}/tasks/${name}`)) as Task[]));
 
 test('the manual lists every variable of the role with its default', () => {
-  const rows = [...read('docs/getting-started/ansible.md').matchAll(/^\| `(baton_\w+)` \| (.*?) \|/gm)];
+  const rows = [...read('docs/deploying/ansible.md').matchAll(/^\| `(baton_\w+)` \| (.*?) \|/gm)];
   expect(Object.fromEntries(rows.map(([, name, value]) => [name, value]))).toEqual(
     Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, value === '' ? 'None' : `\`${value}\``])),
   );

@@ -49,7 +49,7 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
   });
 
   test('the manual shows the Compose file that is tested', () => {
-    const [, shown] = /```yaml other\n(.*?)```/s.exec(readFileSync('docs/getting-started/containers.md', 'utf8'))!;
+    const [, shown] = /```yaml other\n(.*?)```/s.exec(readFileSync('docs/deploying/containers.md', 'utf8'))!;
     expect(parse(shown!)).toEqual(parse(readFileSync('docs/samples/container/compose.yml', 'utf8')));
   });
 
@@ -65,7 +65,7 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
 
   test("the manual's command removes the gate after the container is gone", async () => {
     const [, command] = /^docker compose run --rm baton (.+)$/m.exec(
-      readFileSync('docs/getting-started/containers.md', 'utf8'),
+      readFileSync('docs/deploying/containers.md', 'utf8'),
     )!;
     const tables = (): string => site.namespaceOf('gamma').run('nft', 'list', 'tables');
     await podman.compose('gamma', 'down');

@@ -154,7 +154,7 @@ export async function planHandBack(context: CutoverContext): Promise<CutoverPlan
   const [host, keepalived, status] = await Promise.all([listHostNics(), inspectKeepalived(), readStatus(context)]);
   if (!keepalived.hasUnit)
     throw new CommandFailure(
-      'systemd has no keepalived.service on this host. Install keepalived, or see docs/getting-started/migrating.md#going-back for the manual steps.',
+      'systemd has no keepalived.service on this host. Install keepalived, or see docs/deploying/migrating.md#going-back for the manual steps.',
     );
   if (keepalivedConfigHas(keepalived.config, 'vrrp_instance') !== true)
     throw new CommandFailure(

@@ -1,5 +1,5 @@
 /**
- * Adds the VRRP part of keepalived configurations to a baton configuration (see docs/getting-started/migrating.md).
+ * Adds the VRRP part of keepalived configurations to a baton configuration (see docs/deploying/migrating.md).
  * Each node's file is translated on its own, and the results are then paired and merged.
  */
 import type { Cluster } from '../../../config/cluster.js';

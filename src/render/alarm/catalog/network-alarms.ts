@@ -257,7 +257,7 @@ export const NETWORK_ALARMS = {
       'Clients reach the other software, and the package does not start. baton starts it when the address is no longer served.',
     action:
       'To take the address over from keepalived, run `baton cutover` on each node. If a node answers without its batond, restart batond there or power that node off. If a router answers for the address with proxy ARP, set `probeBeforeClaim: false` for the network.',
-    page: 'docs/getting-started/migrating.md',
+    page: 'docs/deploying/migrating.md',
     rootCause: { address: 2 },
     isAboutPackage: true,
     text: ({ package: name, address, mac }, { cluster }) =>
