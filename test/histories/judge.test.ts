@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
-import type { Contender } from './contenders.js';
+import type { Contender, ContenderName } from './contenders.js';
 import { END_MS, type History } from './history.js';
 import { judgeHistory, judgePlays } from './judge.js';
+import { findKnownHarm, KNOWN_HARMS } from './known-harms.js';
 import type { Play } from './play.js';
 import { shortenHistory } from './shorten.js';
+import { tradeOffsAgainst } from './trade-offs.js';
+
+const ALL = tradeOffsAgainst('staying-put');
 
 /** All times are in seconds. `arrivals` maps the time of each arrival to its node. */
 function played(arrivals: Record<number, string>, down: [number, number][], heldUntil = END_MS / 1000): Play {
@@ -120,7 +124,29 @@ test.each([
     candidate: played({ ...MOVES, 18: 'alpha', 25: 'gamma' }, [[7, 25]]),
     reference: played({ 0: 'alpha', 12: 'gamma' }, [[7, 12]]),
     faults: blocksWithRepairOf('beta'),
-    verdict: { is: 'trade-off', kinds: ['blocked-on-two-nodes'] },
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'it bounces between the blocked nodes',
+    candidate: { ...played({ ...MOVES, 14: 'alpha', 18: 'beta' }, [[7, 50]]), restarts: [10_000, 14_000, 18_000] },
+    reference: played({ 0: 'alpha' }, [[7, 50]]),
+    faults: blocksWithRepairOf('neither'),
+    kind: 'needless-disruption',
+  },
+  {
+    why: 'the clients had not noticed the block on the first node',
+    candidate: played(MOVES, [[10, 50]]),
+    faults: blocksWithRepairOf('neither'),
+    kind: 'moved-to-worse-node',
+  },
+  {
+    why: 'their only loss was on a node before that one',
+    candidate: played({ 0: 'gamma', 8: 'alpha', 14: 'beta' }, [
+      [7, 8],
+      [14, 50],
+    ]),
+    faults: blocksWithRepairOf('neither'),
+    kind: 'moved-to-worse-node',
   },
   {
     why: 'it returns to the first instead, which is not repaired',
@@ -144,6 +170,12 @@ test.each([
     candidate: played({ ...MOVES, 35: 'alpha' }, [[9, 35]]),
     faults: [{ text: 'flap beta.eth0 1s 1s 9', node: 'beta', fromMs: 12_000 }],
     verdict: { is: 'trade-off', kinds: ['trial-interrupted'] },
+  },
+  {
+    why: 'the new link flaps, and the move is never undone',
+    candidate: played({ 0: 'alpha', 25: 'beta' }, [[24, 50]]),
+    faults: [{ text: 'flap beta.eth0 1s 1s 2', node: 'beta', fromMs: 27_000 }],
+    kind: 'moved-to-worse-node',
   },
   {
     why: 'it is undone, but repeated',
@@ -189,7 +221,7 @@ test.each([
     kind: 'moved-to-worse-node',
   },
 ])('the judge classifies a history in which $why', ({ candidate, reference = STAYS, faults = [], kind, verdict }) => {
-  expect(judgePlays({ history: historyOf(faults), candidate, reference })).toMatchObject(
+  expect(judgePlays({ history: historyOf(faults), candidate, reference }, ALL)).toMatchObject(
     verdict ?? { is: 'worse', kind },
   );
 });
@@ -203,7 +235,7 @@ test.each<{ bond: 'lacp' | 'active-backup'; node: string; down: [number, number]
   const history = historyOf([{ text: `drop out ${node}.eth1`, node, fromMs: 7000 }]);
   history.site.bond = { kind: bond };
   const candidate = withResetAt(10, played(MOVES, down));
-  expect(judgePlays({ history, candidate, reference: STAYS })).toMatchObject({ is });
+  expect(judgePlays({ history, candidate, reference: STAYS }, ALL)).toMatchObject({ is });
 });
 
 test.each([
@@ -218,7 +250,31 @@ test.each([
     { ...fault, node: 'beta', fromMs: 7000 },
   ]);
   const [candidate, reference] = [played(MOVES, [[7, 50]]), played({ 0: 'alpha' }, [[7, 20]])];
-  expect(judgePlays({ history, candidate, reference })).toMatchObject({ is });
+  expect(judgePlays({ history, candidate, reference }, ALL)).toMatchObject({ is });
+});
+
+test.each([
+  { fault: { text: 'switch-off left' }, is: 'trade-off' },
+  { fault: { text: 'service-off beta vip', node: 'beta' }, is: 'trade-off' },
+  { fault: { text: 'switch-off heart' }, is: 'worse' },
+  { fault: { text: 'flap beta.hb0 1s 1s 9', node: 'beta' }, is: 'worse' },
+])('a move that is undone late after $fault.text is $is', ({ fault, is }) => {
+  const history = historyOf([{ ...fault, fromMs: 12_000 }]);
+  const candidate = played({ ...MOVES, 35: 'alpha' }, [[9, 35]]);
+  expect(judgePlays({ history, candidate, reference: STAYS }, ALL)).toMatchObject({ is });
+});
+
+test.each<{ candidate: ContenderName; reference: ContenderName; is: string }>([
+  { candidate: '0.10.0', reference: '0.9.0', is: 'trade-off' },
+  { candidate: 'current', reference: '0.9.0', is: 'trade-off' },
+  { candidate: 'current', reference: 'staying-put', is: 'trade-off' },
+  { candidate: 'current', reference: '0.10.0', is: 'worse' },
+  { candidate: 'return-once', reference: '0.10.0', is: 'worse' },
+])('harm that 0.10.0 accepted is $is for $candidate against $reference', async ({ candidate, reference, is }) => {
+  const contender = (name: ContenderName, play: Play): Contender => ({ name, play: () => Promise.resolve([play]) });
+  const undone = played({ ...MOVES, 18: 'alpha' }, [[9, 18]]);
+  const verdict = await judgeHistory(historyOf([]), contender(candidate, undone), contender(reference, STAYS));
+  expect(verdict).toMatchObject({ is });
 });
 
 test.each([
@@ -230,6 +286,14 @@ test.each([
     play: (_, seed) => Promise.resolve([STAYS, seeds.includes(seed) ? played(MOVES, [[10, 50]]) : STAYS]),
   });
   expect(await judgeHistory(historyOf([]), contender(worseWith), contender([]))).toMatchObject({ is });
+});
+
+test('a known harm excuses only its own seed and kind, and only against staying put', () => {
+  const { seed, kind } = KNOWN_HARMS[0]!;
+  expect(findKnownHarm(seed, kind, 'staying-put')).toBe(KNOWN_HARMS[0]);
+  expect(findKnownHarm(seed, kind, '0.10.0')).toBeUndefined();
+  expect(findKnownHarm(seed + 1, kind, 'staying-put')).toBeUndefined();
+  expect(findKnownHarm(seed, 'no-node-serves', 'staying-put')).toBeUndefined();
 });
 
 test('a shortened history keeps only the faults and the settings that it needs', async () => {

@@ -5,7 +5,7 @@ import { clip, lengthOf, uncovered, type Period } from '../../src/simulation/dow
 import type { Contender } from './contenders.js';
 import { END_MS, type History } from './history.js';
 import type { ClientExperience, Play } from './play.js';
-import { nodeAt, TRADE_OFFS, type Comparison, type TradeOffKind } from './trade-offs.js';
+import { nodeAt, TRADE_OFFS, tradeOffsAgainst, type Comparison, type TradeOffKind } from './trade-offs.js';
 
 /** A failover's length depends on the phases of the heartbeats, the checks and the client's attempts by up to this much. */
 export const SPREAD_MS: Ms = 2000;
@@ -111,12 +111,12 @@ function mainHarm(comparison: Comparison, excused: readonly Period[]): HarmKind 
   return [...sums].sort(([, a], [, b]) => b - a)[0]![0];
 }
 
-/** Judges one package. A verdict names only the trade-offs that it needs. */
-export function judgePlays(comparison: Comparison): Verdict {
+/** Judges one package. A verdict names only those of the accepted trade-offs that it needs. */
+export function judgePlays(comparison: Comparison, accepted: readonly TradeOffKind[]): Verdict {
   if (!isWorse(comparison, [])) return { is: 'no-worse' };
   const excusedBy = (kinds: readonly TradeOffKind[]): Period[] =>
     kinds.flatMap((kind) => excusedPeriods(comparison, kind));
-  let kinds = Object.keys(TRADE_OFFS) as TradeOffKind[];
+  let kinds = [...accepted];
   const excused = excusedBy(kinds);
   if (isWorse(comparison, excused))
     return {
@@ -147,11 +147,14 @@ const isNearlyFaultless = (play: Play): boolean =>
 
 /** Further timings are played only to confirm that a history is worse. */
 export async function judgeHistory(history: History, candidate: Contender, reference: Contender): Promise<Verdict> {
+  const accepted = tradeOffsAgainst(reference.name);
   const judgeWith = async (timingSeed: number): Promise<Verdict> => {
     const played = await candidate.play(history, timingSeed);
     if (played.every(isNearlyFaultless)) return { is: 'no-worse' };
     const expected = await reference.play(history, timingSeed);
-    return worstOf(played.map((play, i) => judgePlays({ history, candidate: play, reference: expected[i]! })));
+    return worstOf(
+      played.map((play, i) => judgePlays({ history, candidate: play, reference: expected[i]! }, accepted)),
+    );
   };
   const [first, ...others] = TIMING_SEEDS;
   const verdict = await judgeWith(first!);

@@ -25,6 +25,36 @@ export const PLANTED_RULES = {
       replace: "job.state === 'suspended'",
     },
   ],
+  /** One outage of 200 ms counts as flapping, so a package leaves a link that works again. */
+  'one-outage-flaps': [
+    {
+      file: 'src/core/health/quality/flapping.ts',
+      find: 'SUSPECTED: Threshold = { outages: 2, costMs: 500 }',
+      replace: 'SUSPECTED: Threshold = { outages: 1, costMs: 200 }',
+    },
+    {
+      file: 'src/core/health/quality/flapping.ts',
+      find: 'FLAPPING: Threshold = { outages: 3, costMs: 2000 }',
+      replace: 'FLAPPING: Threshold = { outages: 1, costMs: 200 }',
+    },
+  ],
+  /** A node that has failed its trial is tried again, so its clients lose the service repeatedly. */
+  'failed-trial-repeated': [
+    { file: 'src/core/reachability/trial.ts', find: 'avoidNode(known, pkg, left, now);', replace: '' },
+    {
+      file: 'src/core/placement/policies/optional-moves.ts',
+      find: 'findUnresolvedFailure(snapshot, candidate, to) ??',
+      replace: '',
+    },
+  ],
+  /** An unreachable package waits 8 s instead of 2 before it moves, or moves back. */
+  'unreachable-waits-longer': [
+    {
+      file: 'src/core/placement/policies/unreachable.ts',
+      find: 'ANNOUNCEMENT_WAIT_MS: Ms = 2000',
+      replace: 'ANNOUNCEMENT_WAIT_MS: Ms = 8000',
+    },
+  ],
 } satisfies Record<string, Mutant['edits']>;
 
 export type PlantedRule = keyof typeof PLANTED_RULES;

@@ -1,6 +1,7 @@
 /**
  * `npm run histories` plays random histories with a candidate and with each reference, and prints those in which the
- * candidate serves its clients worse. It exits with code 1 if there is one, and with code 2 for a usage error.
+ * candidate serves its clients worse. It exits with code 1 if there is one that is not a known harm, and with code 2 for a
+ * usage error.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { buildContender, CONTENDER_NAMES, type Contender, type ContenderName } f
 import { generateHistory } from './generate.js';
 import { describeFaults, scenarioOf, type History } from './history.js';
 import { judgeHistory, TIMING_SEEDS, type Verdict } from './judge.js';
+import { findKnownHarm } from './known-harms.js';
 import { shortenHistory } from './shorten.js';
 
 const USAGE =
@@ -91,13 +93,15 @@ for (let seed = options.first; seed <= options.last; seed++) {
   const history = generateHistory(seed);
   for (const reference of references) {
     const verdict = await judgeHistory(history, candidate, reference);
-    for (const outcome of verdict.is === 'trade-off' ? verdict.kinds : [verdict.is]) {
+    const known = verdict.is === 'worse' ? findKnownHarm(seed, verdict.kind, reference.name) : undefined;
+    for (const outcome of verdict.is === 'trade-off' ? verdict.kinds : [known ? 'known-harm' : verdict.is]) {
       const what = `${outcome} against ${reference.name}`;
       counts.set(what, (counts.get(what) ?? 0) + 1);
     }
     if (verdict.is !== 'worse') continue;
-    process.exitCode = 1;
     console.log(`seed ${seed}: ${describeHarm(verdict, reference)}: ${describeFaults(history)}`);
+    if (known === undefined) process.exitCode = 1;
+    else console.log(`  This harm is known. ${known.cause}`);
     if (options.out !== undefined) await saveShortened(history, verdict, reference, options.out);
   }
   const played = seed - options.first + 1;

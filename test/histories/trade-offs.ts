@@ -3,10 +3,13 @@
  * the injected faults and from the nodes that the switch saw answering, and never from a daemon's own state.
  */
 import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
-import { FIRST_HOLD_MS } from '../../src/core/health/quality/pace.js';
+import { packageVersion } from '../../src/config/version.js';
 import type { Ms } from '../../src/core/input.js';
+import { isOlderVersion } from '../../src/host/platform.js';
 import { clip, type Period } from '../../src/simulation/downtime/periods.js';
-import { isGateway } from '../matrix/sites.js';
+import { isGateway, SWITCHES } from '../matrix/sites.js';
+import { RELEASES } from '../release.js';
+import type { ContenderName } from './contenders.js';
 import type { History, TimedFault } from './history.js';
 import type { Play, Stay } from './play.js';
 
@@ -18,6 +21,8 @@ export interface Comparison {
 
 export interface TradeOff {
   reason: string;
+  /** The version that first accepted this harm. */
+  introducedIn: string;
   /** The longest time that one occurrence can excuse. */
   boundMs: Ms;
   /** Returns the periods in which the trade-off occurred. The judge shortens each to the bound. */
@@ -36,22 +41,25 @@ const REACTION_MS: Ms = 15_000;
 const isActiveAt = ({ fromMs, repairedMs = Infinity }: TimedFault, atMs: Ms): boolean =>
   fromMs <= atMs && atMs < repairedMs;
 
-/** Returns the stays that begin with the package's first move to a node, each with the node that it left. */
-function firstVisits({ stays }: Play): (Stay & { from: string })[] {
+/** A stay that begins with a move, and the node that the package left. */
+type Visit = Stay & { from: string };
+
+/** Returns the stays that begin with the package's first move to a node. */
+function firstVisits({ stays }: Play): Visit[] {
   return stays.flatMap((stay, i) =>
     i > 0 && stays.findIndex(({ node }) => node === stay.node) === i ? { ...stay, from: stays[i - 1]!.node } : [],
   );
 }
 
-/** The gap that the move itself causes does not count. */
-function followsLoss({ clients, held }: Play, { fromMs }: Stay): boolean {
+/** The gap that the move itself causes does not count, and neither does a loss before `sinceMs`. */
+function followsLoss({ clients, held }: Play, { fromMs }: Stay, sinceMs: Ms = 0): boolean {
   const releasedMs = Math.min(fromMs, held.findLast((it) => it.fromMs < fromMs)?.toMs ?? fromMs);
-  const before = { fromMs: fromMs - REACTION_MS, toMs: releasedMs - PORT_ATTEMPT_EVERY_MS };
+  const before = { fromMs: Math.max(sinceMs, fromMs - REACTION_MS), toMs: releasedMs - PORT_ATTEMPT_EVERY_MS };
   return clients.some(({ downtime }) => clip(downtime, before).length > 0);
 }
 
 /** Returns the first visits to a node that follow a loss for the clients, and after which the reference is elsewhere. */
-function trials({ candidate, reference }: Comparison): Stay[] {
+function trials({ candidate, reference }: Comparison): Visit[] {
   return firstVisits(candidate).filter(
     (stay) => followsLoss(candidate, stay) && nodeAt(reference, stay.toMs) !== stay.node,
   );
@@ -86,10 +94,18 @@ function refusedReturns({ history, candidate, reference }: Comparison): Period[]
 
 const INTERRUPTED_TRIAL_MS: Ms = 30_000;
 
+/** A link or a switch that carries only heartbeats does not silence any client. */
+function silencesClients({ text }: TimedFault): boolean {
+  const [kind = '', part = ''] = text.split(' ');
+  return ['flap', 'switch-off', 'service-off'].includes(kind) && part !== SWITCHES.hb0 && !part.endsWith('.hb0');
+}
+
+/** Returns the trials that were undone late, after such a fault had begun in them. */
 function interruptedTrials(comparison: Comparison): Period[] {
-  const faults = comparison.history.faults.filter(({ text }) => /^(flap|switch-off|service-off)/.test(text));
+  const faults = comparison.history.faults.filter(silencesClients);
   return trials(comparison).filter(
-    ({ node, fromMs, toMs }) =>
+    ({ node, from, fromMs, toMs }) =>
+      nodeAt(comparison.candidate, toMs) === from &&
       toMs - fromMs <= INTERRUPTED_TRIAL_MS &&
       faults.some((it) => (it.node ?? node) === node && it.fromMs > fromMs && it.fromMs < fromMs + UNDONE_WITHIN_MS),
   );
@@ -113,10 +129,11 @@ function movesOffSharedFlaps(comparison: Comparison): Stay[] {
 }
 
 /**
- * Returns the time for which the package stays blocked after its first move from one blocked node to another. A later
- * stay on either node counts only while both are blocked.
+ * Returns the time for which the package stays blocked after its first move from one blocked node to another, if its
+ * clients had noticed the first block. No later stay counts, because a package must not bounce.
  */
-function staysOnBlockedNodes({ history, candidate: { stays } }: Comparison): Period[] {
+function staysOnSecondBlockedNode({ history, candidate }: Comparison): Period[] {
+  const { stays } = candidate;
   const blocksAt = (node: string | undefined, atMs: Ms): TimedFault[] =>
     history.faults.filter((fault) => fault.node === node && isBlock(fault) && isActiveAt(fault, atMs));
   const index = stays.findIndex(({ node, fromMs }, i) =>
@@ -124,15 +141,9 @@ function staysOnBlockedNodes({ history, candidate: { stays } }: Comparison): Per
   );
   if (index === -1) return [];
   const [first, second] = [stays[index - 1]!, stays[index]!];
-  const whileBlocked = (nodes: string[]): Period => {
-    const repairs = nodes.map((node) =>
-      Math.max(...blocksAt(node, second.fromMs).map(({ repairedMs = Infinity }) => repairedMs)),
-    );
-    return { fromMs: second.fromMs, toMs: Math.min(...repairs) };
-  };
-  const both = [first.node, second.node];
-  const later = stays.slice(index + 1).filter(({ node }) => both.includes(node));
-  return [...clip([second], whileBlocked([second.node])), ...clip(later, whileBlocked(both))];
+  if (!followsLoss(candidate, second, first.fromMs)) return [];
+  const repairs = blocksAt(second.node, second.fromMs).map(({ repairedMs = Infinity }) => repairedMs);
+  return clip([second], { fromMs: second.fromMs, toMs: Math.max(...repairs) });
 }
 
 function movesOffDeadBondMembers(comparison: Comparison): Stay[] {
@@ -166,69 +177,89 @@ const ONLY_DISRUPTION: Ms = 0;
 export const TRADE_OFFS = {
   'multicast-loss-left': {
     reason: 'Lost multicast is the only sign of lost broadcasts, so even a package without IPv6 leaves the interface.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: (comparison) => movesAfter(comparison, /^drop-multicast/),
   },
   'large-frames-lost': {
     reason: 'Real clients need large frames, although the simulated ones send only small packets and lose nothing.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: (comparison) => movesAfter(comparison, /^small-frames/),
   },
   'dead-bond-member-left': {
     reason: 'A dead LACP member cuts off a share of real clients, although the hash can spare the few simulated ones.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: movesOffDeadBondMembers,
   },
   'faulty-uplink-left': {
     reason: 'Real clients need the uplink of a gateway, although the simulated ones use only its inner address.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: (comparison) => (comparison.candidate.usesUplink ? movesAfter(comparison, /\.wan0\b/) : []),
   },
   'shared-switch-flaps': {
     reason:
       'Without a ping target or a gateway, a standby that keeps its carrier cannot know that it shares the outages.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: movesOffSharedFlaps,
   },
   'move-gains-little': {
     reason:
       'A move off a node that has failed clients resets their connections, and nobody can foresee that the fault will soon end.',
+    introducedIn: '0.10.0',
     boundMs: ONLY_DISRUPTION,
     find: ({ candidate }) => firstVisits(candidate).filter((stay) => followsLoss(candidate, stay)),
   },
   'move-undone': {
     reason: 'Only a move shows whether clients reach the package on a standby node. Each node is tried once.',
+    introducedIn: '0.10.0',
     boundMs: UNDONE_WITHIN_MS,
     find: undoneMoves,
   },
   'trial-interrupted': {
     reason:
       'A link, a switch or a service that fails during a trial explains the silence of the clients, so the verdict has to wait.',
+    introducedIn: '0.10.0',
     boundMs: INTERRUPTED_TRIAL_MS,
     find: interruptedTrials,
   },
   'fault-after-move': {
     reason: 'No choice of a node can foresee the next fault, and the package needs time to leave it.',
+    introducedIn: '0.10.0',
     boundMs: 15_000,
     find: faultsAfterMoves,
   },
   'flapped-node-avoided': {
     reason:
       'A link that has just flapped has not shown that it is better, and links that flap in turn must not be chased.',
+    introducedIn: '0.10.0',
     boundMs: FLAP_AVOIDED_MS,
     find: refusedReturns,
   },
   'lossy-on-two-nodes': {
     reason:
-      'Nobody can foresee that the worse of two lossy links is repaired first, and it must then prove to be clean.',
-    boundMs: FIRST_HOLD_MS,
+      'Nobody can foresee that the worse of two lossy links is repaired first. The package can then stay on the other for good.',
+    introducedIn: '0.10.0',
+    boundMs: Infinity,
     find: staysOnLessLossyNodes,
   },
   'blocked-on-two-nodes': {
     reason: 'A package whose move has not helped stays, because nothing shows which other node has been repaired.',
+    introducedIn: '0.10.0',
     boundMs: Infinity,
-    find: staysOnBlockedNodes,
+    find: staysOnSecondBlockedNode,
   },
 } satisfies Record<string, TradeOff>;
 
 export type TradeOffKind = keyof typeof TRADE_OFFS;
+
+/** A release already pays for the trade-offs that it has, so against it they could only hide a regression. */
+export function tradeOffsAgainst(reference: ContenderName): TradeOffKind[] {
+  const kinds = Object.keys(TRADE_OFFS) as TradeOffKind[];
+  if (reference === 'staying-put') return kinds;
+  const version = RELEASES.find((release) => release === reference) ?? packageVersion();
+  return kinds.filter((kind) => isOlderVersion(version, TRADE_OFFS[kind].introducedIn));
+}

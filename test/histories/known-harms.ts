@@ -1,0 +1,38 @@
+/**
+ * Lists the histories that are worse than staying put, but no worse than with the last release. An entry excuses one kind of
+ * harm in one history, whereas a trade-off that covered it would also hide harmful rules in all others.
+ */
+import type { ContenderName } from './contenders.js';
+import type { HarmKind } from './judge.js';
+
+export interface KnownHarm {
+  seed: number;
+  kind: HarmKind;
+  cause: string;
+}
+
+export const KNOWN_HARMS: readonly KnownHarm[] = [
+  {
+    seed: 2126,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A port is blocked on two nodes, and the link of the third flaps. Its package bounces among them, and settles on the third 6 s later.',
+  },
+  {
+    seed: 2193,
+    kind: 'needless-disruption',
+    cause:
+      'A port is blocked on both nodes. The packages leave a dead LACP member, fail their trial and return, which resets connections twice.',
+  },
+  {
+    seed: 2300,
+    kind: 'stayed-on-worse-node',
+    cause:
+      'A port is blocked on one node, while the link of the other and the switch flap. A package leaves the blocked node 13 s later.',
+  },
+];
+
+/** Nothing is excused against a release, so a listed history still reveals a regression. */
+export function findKnownHarm(seed: number, kind: HarmKind, reference: ContenderName): KnownHarm | undefined {
+  return reference === 'staying-put' ? KNOWN_HARMS.find((it) => it.seed === seed && it.kind === kind) : undefined;
+}
