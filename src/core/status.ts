@@ -426,6 +426,14 @@ export interface MembershipStatus {
   };
 }
 
+/** The interfaces that the configuration file gives a node on one network. */
+export interface ConfiguredNics {
+  node: string;
+  net: string;
+  /** The primary, followed by the standbys. */
+  nics: string[];
+}
+
 export interface NodeStatus {
   cluster: string;
   node: string;
@@ -436,6 +444,8 @@ export interface NodeStatus {
   nets: NetStatus[];
   peers: PeerStatus[];
   paths: HeartbeatPathStatus[];
+  /** The interfaces of all nodes, in the order of the configuration file. It is absent in versions up to 0.10.0. */
+  configuredNics?: ConfiguredNics[];
   /** The private heartbeat networks that have only two ends. It is absent if there is none. */
   heartbeatCables?: HeartbeatCable[];
   membership: MembershipStatus | null;

@@ -184,7 +184,7 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
 
   test('baton status shows an interface lock after link lock and no longer after link unlock', () => {
     expect(run('link', 'lock', 'eth0', '--for', '2h', '--reason', 'cable work').code).toBe(0);
-    expect(run('status').stdout).toMatch(/locked by .* \(cable work, 1 h 59 min left\)/);
+    expect(run('status', '--verbose').stdout).toMatch(/locked by .* \(cable work, 1 h 59 min left\)/);
     expect(run('link', 'unlock', 'alpha', 'eth0').code).toBe(0);
     expect(run('status').stdout).not.toMatch(/locked by/);
   });

@@ -85,21 +85,30 @@ const daemon: DaemonStatus = {
 };
 
 test('the output of baton status matches its snapshot', () => {
-  expect(statusText(daemon, noColors).join('\n')).toMatchInlineSnapshot(`
+  expect(statusText(daemon, noColors, { isVerbose: true }).join('\n')).toMatchInlineSnapshot(`
     "WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
-              What to do: Check the cable and the switch port of eth0. For details, run \`baton why eth0\` on alpha.
+              What to do: Check the cable and the switch port of eth0. For details, run \`baton why eth0\`
+              on alpha.
 
     WARNING   standby interface eth1 has MTU 1400, eth0 has 1500. [standby-unfit, for 12 s]
-              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
+              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the
+              MTU. To see the state of every interface, run \`baton links\`.
 
-    WARNING   Interface eth1 on alpha is locked by ann (cable work), so network public does not fail over to or from it.
+    WARNING   Interface eth1 on alpha is locked by ann (cable work), so network public does not fail
+              over to or from it.
               What to do: When the work is done, run on alpha: baton link unlock eth1
 
-    cluster shop, node alpha
+    HOST   STATE   PUBLIC
+    alpha  online  eth1 in use, eth0 down (no carrier)
 
-    NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES                NOTES
-    public   eth0  primary  down (no carrier)    2 s         -         -  -                        ping target 10.77.0.254 does not answer
-             eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64  locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
+    cluster shop, node alpha
+    batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
+
+    NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES
+    public   eth0  primary  down (no carrier)    2 s         -         -  -
+               ping target 10.77.0.254 does not answer
+             eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64
+               locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
 
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
     public   eth1        full                 1"
@@ -109,7 +118,7 @@ test('the output of baton status matches its snapshot', () => {
 test('on a narrow terminal, baton status prints notes below each NIC and reports ignored poll frames', () => {
   const narrow = structuredClone(daemon);
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
-  const lines = statusText(narrow, noColors, { width: 80 });
+  const lines = statusText(narrow, noColors, { width: 80, isVerbose: true });
   expect(lines.slice(lines.findIndex((line) => line.startsWith('NETWORK'))).join('\n')).toMatchInlineSnapshot(`
     "NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES
     public   eth0  primary  down (no carrier)    2 s         -         -  -
@@ -120,7 +129,9 @@ test('on a narrow terminal, baton status prints notes below each NIC and reports
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
     public   eth1        full                 1
 
-    Poll frames ignored since batond started: 3 from another host that uses this node's name, 1 200 signed with a different cluster key. For advice, run: baton doctor"
+    Poll frames ignored since batond started: 3 from another host that uses this
+    node's name, 1 200 signed with a different cluster key. For advice, run:
+    baton doctor"
   `);
 });
 

@@ -7,9 +7,9 @@ import { wrapProse } from '../../render/text/wrap.js';
 
 const RELATED_SHOWN = 3;
 
-/** Returns the codes of the related alarms on one line, and the other findings unless the cause already states them. */
-function briefRelatedLines({ covers = [], related }: Problem): string[] {
-  const codes = [...new Set(related.flatMap(({ alarm }) => alarm?.code ?? []))];
+/** Returns the related findings that are no alarms, unless the cause already states them. `isVerbose` adds the alarms' codes. */
+function briefRelatedLines({ covers = [], related }: Problem, isVerbose: boolean): string[] {
+  const codes = isVerbose ? [...new Set(related.flatMap(({ alarm }) => alarm?.code ?? []))] : [];
   // A lock is shown in any case, because the cause does not say whose it is.
   const isNew = ({ topic, isOrdered }: Finding): boolean => isOrdered || topic === undefined || !covers.includes(topic);
   const others = related.filter((it) => it.alarm === undefined && isNew(it)).map(({ text }) => text);
@@ -50,11 +50,16 @@ export function problemHeadline(problem: Problem, paint: Colorizer, width: numbe
   return wrapProse(`${label}  `, findingText(problem, paint), width);
 }
 
-export function problemsText(problems: readonly Problem[], paint: Colorizer, width = Infinity): string[] {
+export function problemsText(
+  problems: readonly Problem[],
+  paint: Colorizer,
+  width = Infinity,
+  isVerbose = false,
+): string[] {
   const indent = ' '.repeat(LABEL_WIDTH);
   return problems.flatMap((problem, i) => [
     ...problemHeadline(problem, paint, width),
-    ...detailLines(problem, problems[i - 1], paint, briefRelatedLines(problem)).flatMap((line) =>
+    ...detailLines(problem, problems[i - 1], paint, briefRelatedLines(problem, isVerbose)).flatMap((line) =>
       wrapProse(indent, line, width),
     ),
     '',

@@ -1,6 +1,7 @@
 /**
  * Formats the text output of `baton status`: first the verdict or the problems, then the cluster, then the NICs and networks of this
- * node. On a terminal, the packages and the nodes follow the verdict, and healthy details are left out if they do not fit.
+ * node. On a terminal, the packages and the nodes follow the verdict, and healthy details are left out if they do not fit. A
+ * cluster without packages has one table instead, with the interfaces of all hosts.
  */
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../core/status.js';
@@ -14,14 +15,15 @@ import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
 import { bondPortText, nicHealthText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
+import { hostTable } from '../../render/text/host-table.js';
 import { fitsWidth, formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
-import { wrapProse, wrapTableRow } from '../../render/text/wrap.js';
+import { LINE_WIDTH, wrapProse, wrapTableRow } from '../../render/text/wrap.js';
 
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;
 
-function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer): string {
+function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer, isVerbose: boolean): string {
   const parts: string[] = [];
   const absent = absentFarNode(status, { ...nic, node: status.node, nic: nic.name });
   if (absent !== undefined) parts.push(`expected if ${absent}, at the other end, is off`);
@@ -35,7 +37,7 @@ function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer): string {
     const how = note === undefined ? '' : ` (${note})`;
     parts.push(answers ? `ping target ${target} answers` : paint.warn(`ping target ${target} does not answer${how}`));
   }
-  if (nic.poller) parts.push(paint.dim('sends poll frames'));
+  if (nic.poller && isVerbose) parts.push(paint.dim('sends poll frames'));
   return parts.join(', ');
 }
 
@@ -43,7 +45,7 @@ function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer): string {
  * Formats the table of NICs. If its lines would be longer than `width`, each NIC's notes move to a separate line below
  * it.
  */
-function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): string[] {
+function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number, isVerbose: boolean): string[] {
   const columns = [
     { title: 'NETWORK' },
     { title: 'NIC' },
@@ -73,7 +75,7 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): st
       rate(nic.packetsPerSecond?.rx),
       rate(nic.packetsPerSecond?.tx),
       nic.carrying.length > 0 ? paint.bold(nic.carrying.join(' ')) : paint.dim('-'),
-      notes(nic, status, paint),
+      notes(nic, status, paint, isVerbose),
     ];
   });
   const lines = formatTable(columns, rows, paint.dim);
@@ -147,24 +149,55 @@ function ignoredFramesText({ dropped }: NodeStatus, paint: Colorizer): string[] 
 
 export function statusText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions = {}): string[] {
   const { width = Infinity, height, isVerbose = false, omitsProblems = false } = options;
+  if (daemon.status.packages.length === 0) return monitorText(daemon, paint, options);
   if (height && width) return screenText(daemon, paint, { width, height, isVerbose, omitsProblems });
   const { status } = daemon;
   const problems = diagnose(status);
   const ignored = ignoredFramesText(status, paint);
   return [
     ...(problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : []),
-    ...(omitsProblems ? [] : problemsText(problems, paint)),
+    ...(omitsProblems ? [] : problemsText(problems, paint, Infinity, isVerbose)),
     identityText(daemon, paint),
     ...daemonText(daemon, paint, isVerbose),
     ...configStatusText(daemon, paint, isVerbose),
     ...clusterText(daemon, paint, isVerbose),
     ...keyRotationText(status.keys, status.node, paint),
     '',
-    ...nicTable(daemon, paint, width),
+    ...nicTable(daemon, paint, width, isVerbose),
     '',
     ...netTable(daemon, paint),
     ...(ignored.length > 0 ? ['', ...ignored] : []),
   ];
+}
+
+function monitorText(daemon: DaemonStatus, paint: Colorizer, options: StatusTextOptions): string[] {
+  const { height, isVerbose = false, omitsProblems = false } = options;
+  const width = options.width || LINE_WIDTH;
+  const { status, shadow } = daemon;
+  const problems = diagnose(status);
+  const prose = (lines: readonly string[]): string[] => lines.flatMap((line) => wrapProse('', line, width));
+  const body = joinSections([
+    hostTable(status, paint, width),
+    prose([
+      ...(shadow || isVerbose ? [identityText(daemon, paint)] : []),
+      ...daemonText(daemon, paint, isVerbose),
+      ...configStatusText(daemon, paint, isVerbose),
+      ...keyRotationText(status.keys, status.node, paint),
+    ]),
+    ...(isVerbose ? [nicTable(daemon, paint, width, isVerbose), netTable(daemon, paint)] : []),
+    prose(ignoredFramesText(status, paint)),
+  ]);
+  const lines = [
+    ...(problems.length === 0 && !shadow ? verdictText(status, paint, width) : []),
+    ...(omitsProblems ? [] : problemsText(problems, paint, width, isVerbose)),
+    ...body,
+  ];
+  const scrolls = height !== undefined && height > 0 && rowsOnScreen(lines, width) >= height;
+  return joinSections([lines, scrolls && !omitsProblems ? problemsReminder(problems, paint, width) : []]);
+}
+
+function joinSections(sections: readonly string[][]): string[] {
+  return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 }
 
 /** What a terminal does without, in this order, until the text fits. A part that shows anything unusual is kept. */
@@ -175,7 +208,7 @@ function screenText(daemon: DaemonStatus, paint: Colorizer, screen: Required<Sta
   const { width, height, isVerbose, omitsProblems } = screen;
   const problems = diagnose(daemon.status);
   const verdict = problems.length === 0 && !daemon.shadow ? verdictText(daemon.status, paint, width) : [];
-  const top = [...verdict, ...(omitsProblems ? [] : problemsText(problems, paint, width))];
+  const top = [...verdict, ...(omitsProblems ? [] : problemsText(problems, paint, width, isVerbose))];
   const textWithout = (omitted: readonly Omission[]): string[] => {
     const lines = [...top, ...screenBody(daemon, paint, screen, omitted)];
     return omitted.includes('blank lines') ? lines.filter((line) => line !== '') : lines;
@@ -223,11 +256,11 @@ function screenBody(
       ...(showsMembership ? membershipText(status, membership, paint, isVerbose) : []),
       ...keyRotationText(status.keys, status.node, paint),
     ]),
-    showsNics ? table(nicTable(daemon, paint, width)) : [],
+    showsNics ? table(nicTable(daemon, paint, width, isVerbose)) : [],
     showsNets ? netTable(daemon, paint) : [],
     prose(ignoredFramesText(status, paint)),
   ];
-  return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+  return joinSections(sections);
 }
 
 function isHealthyNic({ health, reason, locked, ready, targets }: NicStatus): boolean {

@@ -1,25 +1,55 @@
 /** Formats the top of `baton status` when it has found no problem. */
+import { nodeOf } from '../../core/health/state.js';
 import { isHostPort } from '../../core/reporting/host-ports.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { onlineNodeNames } from '../../render/alarm/heard.js';
 import { servicesSummary, serviceStates } from '../../render/alarm/service-state.js';
+import { networkNames } from '../../render/host-nics.js';
+import { isTargetPath, measuredPaths } from '../../render/measured-paths.js';
 import type { Colorizer } from '../../render/text/colors.js';
-import { abbreviateList } from '../../render/text/words.js';
+import { summarizeFaults } from '../../render/text/fault-summary.js';
+import { abbreviateList, joinWithAnd, pluralize } from '../../render/text/words.js';
 import { wrapProse } from '../../render/text/wrap.js';
 import { LABEL_WIDTH } from './problem-text.js';
 
-/** Says what is served and by whom, whether clients are answered, and which standby is ready. */
+/** Says what is served and by whom, whether clients are answered, and which standby is ready. A monitor counts its paths. */
 export function verdictText(status: NodeStatus, paint: Colorizer, width = Infinity): string[] {
-  const services = serviceStates(status);
-  // A disabled package is no problem, but it is not being served either.
-  const isServed = services.every(({ state }) => state === 'up');
-  const label = isServed ? paint.good('HEALTHY'.padEnd(LABEL_WIDTH)) : paint.warn('NOTICE'.padEnd(LABEL_WIDTH));
+  const { isHealthy, text } = status.packages.length > 0 ? servicesVerdict(status) : pathsVerdict(status);
+  const label = isHealthy ? paint.good('HEALTHY'.padEnd(LABEL_WIDTH)) : paint.warn('NOTICE'.padEnd(LABEL_WIDTH));
   const details = [clientsText(status), [...standbyNodesText(status), ...standbyNicsText(status)].join(' ')];
   return [
-    ...wrapProse(label, servicesSummary(services) || `Every network of ${status.node} is up.`, width),
+    ...wrapProse(label, text, width),
     ...details.filter((line) => line !== '').flatMap((line) => wrapProse(' '.repeat(LABEL_WIDTH), line, width)),
     '',
   ];
+}
+
+interface Verdict {
+  isHealthy: boolean;
+  text: string;
+}
+
+function servicesVerdict(status: NodeStatus): Verdict {
+  const services = serviceStates(status);
+  // A disabled package is no problem, but it is not being served either.
+  return { isHealthy: services.every(({ state }) => state === 'up'), text: servicesSummary(services) };
+}
+
+/** A path can be faulty before any alarm is raised, or between two other hosts that raise the alarm themselves. */
+function pathsVerdict(status: NodeStatus): Verdict {
+  const { node, nets, peers } = status;
+  const faults = summarizeFaults(status);
+  if (faults.length > 0) return { isHealthy: false, text: faults.map(({ text }) => text).join(' ') };
+  const paths = measuredPaths(status).filter((path) => !isTargetPath(path));
+  const hosts = new Set(paths.flatMap(({ from, to }) => [nodeOf(from), nodeOf(to)]));
+  const others = networkNames(status).filter((net) => !nets.some(({ name }) => name === net));
+  const unmeasured = others.length > 0 ? ` ${node} is not on ${joinWithAnd(others)}, and measures no path there.` : '';
+  if (peers.length === 0 || paths.length < 2)
+    return { isHealthy: true, text: `Every network of ${node} is up.${unmeasured}` };
+  const faulty = paths.filter(({ state }) => state !== 'clean' && state !== 'congested');
+  const between = `${paths.length} paths between ${pluralize(hosts.size, 'host')}`;
+  if (faulty.length > 0) return { isHealthy: false, text: `baton suspects a fault on ${faulty.length} of ${between}.` };
+  return { isHealthy: true, text: `All ${between} work.${unmeasured}` };
 }
 
 /** An administrator's SSH session to the virtual IP is no client of the service. */

@@ -10,6 +10,7 @@ import type {
   Alarm,
   DecisionExplanation,
   ClusterKeysStatus,
+  ConfiguredNics,
   NetStatus,
   NicCondition,
   NicStatus,
@@ -46,6 +47,7 @@ export interface HealthStatus {
   nets: HealthNetStatus[];
   peers: PeerStatus[];
   paths: HeartbeatPathStatus[];
+  configuredNics: ConfiguredNics[];
   dropped: Record<string, number>;
   keys: ClusterKeysStatus;
 }
@@ -61,6 +63,9 @@ export function status(env: NodeEnvironment, state: HealthState, now: Ms): Healt
     nets: env.self.nets.map(({ net }) => netStatus(context, net)),
     peers: peerStatuses(env, state, now),
     paths: Object.values(state.paths).map((path) => pathStatus(state, path)),
+    configuredNics: env.cluster.nodes.flatMap((node) =>
+      node.nets.map(({ net, primary, standby }) => ({ node: node.name, net, nics: [primary, ...standby] })),
+    ),
     dropped: state.dropped,
     keys: keysStatus(state),
   };

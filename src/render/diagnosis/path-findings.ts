@@ -7,7 +7,7 @@ import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { describeProbableCutOff } from '../alarm/cut-off.js';
 import { servicesSummary, serviceStates } from '../alarm/service-state.js';
-import { faultObservation, formatAttachment, placesToCheck, placeText } from '../text/fault-text.js';
+import { formatAttachment, isUnnamedSplit, networkObservation, placesToCheck, placeText } from '../text/fault-text.js';
 import { abbreviateList } from '../text/words.js';
 import { createFact } from './fact.js';
 import type { Finding, Topic } from './finding.js';
@@ -68,7 +68,7 @@ export function adviseOnSilence(status: NodeStatus, node: string): string | unde
 }
 
 /** Returns whether the fault says more than the findings about nodes and NICs do. */
-function isOwnProblem(status: NodeStatus, fault: LinkFaultStatus): boolean {
+export function isOwnProblem(status: NodeStatus, fault: LinkFaultStatus): boolean {
   if (fault.kind !== 'interface') return namesSwitchOrTrunk(fault);
   const isNobodySilent = silentNodesOf(fault).length === 0;
   const [node, nic] = fault.nic.split('/');
@@ -90,12 +90,13 @@ export function deadPathFindings(status: NodeStatus): Finding[] {
     .map((fault): Finding => {
       const { net } = fault;
       const place = placeText(fault).replace(/^./, (first) => first.toUpperCase());
+      const failure = isUnnamedSplit(fault) ? `Network ${net} is split` : `${place} has failed`;
       return {
-        ...createFact(status.node, 'paths-dead', { net }, `On network ${net}, ${faultObservation(fault)}.`),
+        ...createFact(status.node, 'paths-dead', { net }, `${networkObservation(net, fault)}.`),
         ...(fault.kind === 'trunk' && {
           subject: `${fault.switches?.every((it) => it.length === 1) ? place : `A trunk of network ${net}`} ${fault.alternatives ? 'may have' : 'has'} failed`,
         }),
-        title: fault.alternatives ? `Part of network ${net} is cut off` : `${place} has failed`,
+        title: fault.alternatives ? `Part of network ${net} is cut off` : failure,
         ...(fault.kind === 'trunk' &&
           status.packages.length > 0 && { effect: trunkEffect(status), mayAffectClients: true }),
         action: placesToCheck(fault),

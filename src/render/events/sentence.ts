@@ -5,7 +5,7 @@ import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { REACHABILITY_PHRASES } from '../wording/status-details.js';
 import type { JournalEntry } from '../../core/status.js';
 import { portReasonSuffix } from '../text/bond-words.js';
-import { faultObservation, locationText } from '../text/fault-text.js';
+import { networkObservation, locationText } from '../text/fault-text.js';
 import { drainOutcomeText } from '../text/relay-text.js';
 import { explainCause } from './causes.js';
 import { lookUpCode, nicStateClause, nodeStateLabel } from './states.js';
@@ -51,7 +51,7 @@ const INTERFACES = {
   cabling: ({ nic, net, fact }) =>
     `Interface ${nic} (network ${net}) receives frames from ${fact('there')}, which belongs to network ${fact('thereNet')}; check the cabling and VLANs`,
   'paths-dead': ({ net, fault }) =>
-    fault && `On network ${net}, ${faultObservation(fault)}${fault.alternatives ? `; ${locationText(fault)}` : ''}`,
+    fault && `${networkObservation(net, fault)}${fault.alternatives ? `; ${locationText(fault)}` : ''}`,
   readiness: ({ nic, net, cause, fact }) =>
     cause === 'ready'
       ? `Standby interface ${nic} (network ${net}) is ready for failover`

@@ -129,6 +129,12 @@ function votersText({ voters, previousVoters, hasVote }: MembershipStatus, paint
   return [`voters: ${named(voters)}${former}${hasVote ? '' : paint.warn('; this node has no vote')}`];
 }
 
+/** Formats the state of a node for a table. */
+export function nodeStateText(status: NodeStatus, name: string, paint: Colorizer): string {
+  const isUnheard = status.peers.some(({ node, health }) => node === name && health === 'unheard');
+  return isUnheard ? paint.warn('unknown') : paintState(nodeStates(status)[name] ?? 'lost', paint);
+}
+
 function paintState(state: ShownNodeState, paint: Colorizer): string {
   const label = state === 'halted' ? 'out of service' : nodeStateLabel(state);
   switch (state) {
@@ -171,10 +177,9 @@ export function nodeTable(status: NodeStatus, paint: Colorizer, width = Infinity
     Object.entries(nodeStates(status)).map(([name, state]) => {
       const peer = status.peers.find(({ node }) => node === name);
       const marks = status.membership?.coordinator === name ? paint.dim(' (coordinator)') : '';
-      const stateText = peer?.health === 'unheard' ? paint.warn('unknown') : paintState(state, paint);
       return [
         name === status.node ? paint.bold(name) : name,
-        `${stateText}${marks}`,
+        `${nodeStateText(status, name, paint)}${marks}`,
         peer === undefined || peer.health === 'unheard' ? '' : formatTimeSpan(status.now - peer.since),
         roleText(status.roles[name], state, name === status.node && lacksLease),
         pathsText(

@@ -1,5 +1,6 @@
 /** Words the faults that the locator has found: what happens, which other places fit, and what to check. */
 import type { Attachment, FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/reporting/link-status.js';
+import { nodeOf } from '../../core/health/state.js';
 import { formatLatency, formatLoss, formatPort, switchPortsOf } from './link-words.js';
 import { abbreviateList, joinWithAnd } from './words.js';
 
@@ -8,6 +9,7 @@ type Links = Record<string, LinkDetails>;
 type Place<Kind extends FaultPlace['kind']> = Extract<FaultPlace, { kind: Kind }>;
 
 const PLACES_NAMED = 5;
+const SIDE_NAMES_MAX = 4;
 
 const DIRECTIONS = {
   sends: {
@@ -99,6 +101,29 @@ export function faultObservation(fault: LinkFaultStatus, links: Links = {}): str
     : `${share} ${paths} are lost`;
 }
 
+/** Returns whether the fault is a dead trunk between switches whose names are unknown, so that only the hosts describe it. */
+export function isUnnamedSplit(fault: LinkFaultStatus): fault is LinkFaultStatus & Place<'trunk'> {
+  if (fault.kind !== 'trunk' || fault.state !== 'dead' || fault.switches !== undefined) return false;
+  return fault.alternatives === undefined;
+}
+
+/** Names the two sides of a trunk by their hosts, or by their interfaces if a host is on both sides. */
+function splitText({ sides, failsFrom }: Place<'trunk'>): string {
+  const hosts = sides.map((nics) => [...new Set(nics.map(nodeOf))]);
+  const isHostOnBoth = hosts[0]!.some((host) => hosts[1]!.includes(host));
+  const names = (isHostOnBoth ? sides : hosts).map((side) =>
+    side.length > SIDE_NAMES_MAX ? abbreviateList(side) : joinWithAnd(side),
+  );
+  if (failsFrom === undefined) return `${names[0]} cannot reach ${names[1]}`;
+  return `frames from ${names[failsFrom]} do not reach ${names[1 - failsFrom]}`;
+}
+
+/** Says what is observed on a network, as a sentence without a final period. */
+export function networkObservation(net: string, fault: LinkFaultStatus, links: Links = {}): string {
+  if (isUnnamedSplit(fault)) return `Network ${net} is split: ${splitText(fault)}`;
+  return `On network ${net}, ${faultObservation(fault, links)}`;
+}
+
 /** Lists all places that fit the evidence, as in "A, B or C". */
 function placeList(fault: LinkFaultStatus, links: Links): string {
   const places = [fault, ...(fault.alternatives ?? [])].map((place) => placeText(place, links));
@@ -116,6 +141,7 @@ export function locationText(fault: LinkFaultStatus, links: Links = {}): string 
 
 /** Says in full sentences where to look. */
 export function placesToCheck(fault: LinkFaultStatus): string {
+  if (isUnnamedSplit(fault)) return advice(fault);
   return fault.alternatives ? `${locationText(fault)}. Check them in that order.` : `Check ${placeText(fault)}.`;
 }
 
@@ -124,7 +150,7 @@ function advice(fault: LinkFaultStatus): string {
     case 'interface':
       return `Check ${fault.isOnlyLarge ? 'its MTU' : DIRECTIONS[fault.direction].check}, its cable and its switch port.`;
     case 'trunk':
-      return 'Check the trunk between the switches.';
+      return `Check the trunk between ${isUnnamedSplit(fault) ? 'their' : 'the'} switches.`;
     case 'switch':
       return 'Check that switch.';
     case 'target':
@@ -140,11 +166,20 @@ function advice(fault: LinkFaultStatus): string {
   }
 }
 
-/** Says in full sentences what is observed, and where to look. */
-export function faultSentence(fault: LinkFaultStatus, links: Links = {}): string {
+function whereToLook(fault: LinkFaultStatus, links: Links): string {
   const location = fault.alternatives ? [`${locationText(fault, links)}.`] : [];
   const check = fault.alternatives && fault.kind !== 'network' ? [] : [advice(fault)];
-  const text = [`${faultObservation(fault, links)}.`, ...location, ...check].join(' ');
+  return [...location, ...check].join(' ');
+}
+
+/** Says in full sentences what is observed, and where to look. */
+export function faultSentence(fault: LinkFaultStatus, links: Links = {}): string {
+  const text = `${faultObservation(fault, links)}. ${whereToLook(fault, links)}`;
   // The name of a NIC keeps its case.
   return fault.kind === 'interface' && fault.state !== 'slow' ? text : text[0]!.toUpperCase() + text.slice(1);
+}
+
+/** Like `faultSentence`, for a place where the network is not evident. */
+export function networkFaultSentence(net: string, fault: LinkFaultStatus, links: Links = {}): string {
+  return `${networkObservation(net, fault, links)}. ${whereToLook(fault, links)}`;
 }

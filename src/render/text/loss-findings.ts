@@ -14,13 +14,17 @@ export interface MeasuredNetwork {
 export function lossFindings({ quality, links = {} }: MeasuredNetwork): string[] {
   if (quality === undefined) return [];
   if (quality.faults.length > 0) return quality.faults.map((fault) => faultSentence(fault, links));
-  const lossy = quality.paths.filter(({ state }) => state === 'lossy').sort((a, b) => b.lossRatio - a.lossRatio);
-  if (lossy.length === 0) return [];
+  const loss = unlocatedLoss(quality);
+  return loss === null ? [] : [loss];
+}
+
+/** Describes the lossy paths of a network on which no fault is located. Returns null if there is nothing of the kind. */
+export function unlocatedLoss({ faults, paths }: LinkQualityStatus): string | null {
+  const lossy = paths.filter(({ state }) => state === 'lossy').sort((a, b) => b.lossRatio - a.lossRatio);
+  if (faults.length > 0 || lossy.length === 0) return null;
   const { from, to, lossRatio } = lossy[0]!;
   const others = lossy.length > 1 ? `, and frames are also lost on ${pluralize(lossy.length - 1, 'other path')}` : '';
-  return [
-    `${formatLoss(lossRatio)} of the frames from ${from} to ${to} are lost${others}. The fault has not been located.`,
-  ];
+  return `${formatLoss(lossRatio)} of the frames from ${from} to ${to} are lost${others}. The fault has not been located.`;
 }
 
 /** Returns a clause for a network that has no lossy path but is not spotless either, or null if it is. */
