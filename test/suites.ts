@@ -37,6 +37,7 @@ export const KERNEL_PARALLEL = [
   'test/cli/setup/host-advice-kernel.test.ts',
   'test/cli/setup/init-kernel.test.ts',
   'test/cli/setup/join-running-kernel.test.ts',
+  'test/cli/setup/monitor-kernel.test.ts',
   'test/cli/setup/removal-kernel.test.ts',
   'test/cli/setup/sudo-kernel.test.ts',
   'test/client/shop-kernel.test.ts',

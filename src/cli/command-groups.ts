@@ -6,13 +6,13 @@ export interface CommandGroup {
   entries: Readonly<Record<string, string>>;
 }
 
-/** The commands that `baton --help` shows. They are the ones that the guide needs. */
+/** The commands that `baton --help` shows. They are the ones that the guide and a link monitor need. */
 export const FIRST_COMMANDS: readonly CommandGroup[] = [
   {
     title: 'Get started',
     entries: {
       demo: 'Watch a demo cluster recover from failures',
-      init: 'On the first server: create a cluster with a virtual IP',
+      init: 'On the first server: create a cluster or a link monitor',
       join: 'On each further server: add it to the cluster',
     },
   },
@@ -20,6 +20,7 @@ export const FIRST_COMMANDS: readonly CommandGroup[] = [
     title: 'See what is happening',
     entries: {
       status: 'Show what is served, by which node, and any problems',
+      links: 'Show packet loss and latency, for example to find a bad cable',
       why: 'Explain the state of a package, node, interface or network',
       report: 'Show the uptime and the outages of each package',
       doctor: 'Diagnose this host, before the first start or after a fault',
@@ -42,7 +43,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
   {
     title: 'Set up',
     entries: {
-      init: 'Create a cluster with a virtual IP, and start batond',
+      init: 'Create a cluster or a link monitor, and start batond',
       discover: "Generate a configuration file from this host's interfaces",
       keygen: 'Create or rotate the cluster key',
       join: 'Add this host to a cluster, as a node or as its tie-breaker',

@@ -16,6 +16,9 @@ import { draftNewConfig, type ConfigDraft } from './setup/draft.js';
 import { protectionText, summarizeProtection, type ProtectionSummary } from './output/protection-text.js';
 import { findKeepalivedVirtualIps, withoutVirtualIps } from './setup/keepalived/virtual-ips.js';
 import type { LocalNode } from './setup/local-daemon.js';
+import { adviseOnSpares } from './setup/monitor-advice.js';
+import { summarizeMonitor } from './output/monitor-summary.js';
+import { hasStandby } from '../core/takeover/host/involvement.js';
 import { chooseNetworks, type NetworkWishes } from './setup/network-choice.js';
 import type { PauseCause } from '../host/pause-cause.js';
 import { gatherProtectionFacts } from './setup/protection.js';
@@ -47,6 +50,12 @@ export const interfaceFlag = (byDefault: string): Interfaces.OptionFlag<string[]
     multiple: true,
     multipleNonGreedy: true,
   });
+
+export const standbyFlag = Flags.boolean({
+  description:
+    "In a link monitor, let this host's spare interfaces replace a failed one. A cluster with a virtual IP always does",
+  default: false,
+});
 
 export const nodeFlag = Flags.string({
   description: 'Node name to use for this host',
@@ -95,8 +104,19 @@ export abstract class GenerateConfigCommand extends BatonCommand {
     return { found, host };
   }
 
+  /** A host that a link monitor already lists gets the line to add. Throws `CommandFailure`, unless it has its standby interfaces. */
+  protected async refuseLaterStandby({ nodes }: Cluster, node: string): Promise<void> {
+    const listed = nodes.find(({ name }) => name === node)!;
+    const { found } = await this.surveyHost([], []);
+    const advice = adviseOnSpares(listed, found);
+    if (advice.length === 0 && hasStandby(listed)) return;
+    const reasons = advice.length > 0 ? advice : ['no spare interface reaches one of its networks', ...found.notes];
+    throw new CommandFailure([`${node} is already in the monitor, so nothing was changed`, ...reasons].join('\n'));
+  }
+
   protected async reportProtection(cluster: Cluster, self: LocalNode): Promise<ProtectionSummary> {
-    const summary = summarizeProtection(await gatherProtectionFacts(cluster, self));
+    const facts = await gatherProtectionFacts(cluster, self);
+    const summary = cluster.packages.length === 0 ? summarizeMonitor(facts) : summarizeProtection(facts);
     for (const line of protectionText(summary)) this.log(line);
     return summary;
   }

@@ -67,6 +67,8 @@ export interface ConfigChangePlan {
   brokenChecks?: string[];
   /** Sentences about what the file takes away, such as a served address or a newer revision. Absent if there are none. */
   losses?: string[];
+  /** The nodes that can run a package. It is present only if the file gives a link monitor its first packages. */
+  firstPackageNodes?: string[];
 }
 
 interface PlanOptions {
@@ -129,6 +131,7 @@ export async function planConfigChange(
   const brokenChecks = findBrokenChecks(next.cluster, verdicts);
   const earlier = await loadRevisions(stateDir, (all) => earlierRevisions(all).slice(-EARLIER_REVISIONS_MAX));
   const losses = describeLosses(daemon, { active: base, next, earlier }, resolve(name) === resolve(running.path));
+  const packageNodes = [...new Set(next.cluster.packages.flatMap(({ nodes }) => nodes))];
   const plan: ConfigChangePlan = {
     file: name,
     revision: status.file?.number ?? 1,
@@ -156,6 +159,7 @@ export async function planConfigChange(
     ...(isIncomplete && { isIncomplete }),
     ...(brokenChecks.length > 0 && { brokenChecks }),
     ...(losses.length > 0 && { losses }),
+    ...(base.cluster.packages.length === 0 && packageNodes.length > 0 && { firstPackageNodes: packageNodes }),
   };
   // The simulator assumes that health checks pass.
   if (brokenChecks.length > 0) return plan;

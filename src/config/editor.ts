@@ -1,5 +1,5 @@
 /** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
-import { isMap, isScalar, isSeq, visit, type Document } from 'yaml';
+import { isMap, isNode, isScalar, isSeq, visit, type Document } from 'yaml';
 import { portableYamlText } from './portable-yaml.js';
 import { parseConfigYaml } from './reading/yaml-reader.js';
 
@@ -35,6 +35,16 @@ export class ConfigEditor {
     const list: unknown = this.#document.getIn(path);
     if (isSeq(list)) list.add(this.#document.createNode(item));
     else this.set(path, [...present, item]);
+  }
+
+  has(path: readonly string[]): boolean {
+    return this.#document.hasIn(path);
+  }
+
+  /** Returns the value at a key path as plain data, or undefined if there is none. */
+  value(path: readonly string[]): unknown {
+    const value: unknown = this.#document.getIn(path);
+    return isNode(value) ? value.toJSON() : value;
   }
 
   hasMapping(path: readonly string[]): boolean {

@@ -15,9 +15,9 @@ function baton(...args: string[]): string {
 
 const entriesOf = (help: string): string[] => [...help.matchAll(/^ {2}(\S.*?) {2,}\S/gm)].map((it) => it[1]!);
 
-test('every way to ask for help prints a dozen commands, within 80 columns', () => {
+test('every way to ask for help prints thirteen commands, within 80 columns', () => {
   const help = baton('--help');
-  expect(entriesOf(help)).toHaveLength(12);
+  expect(entriesOf(help)).toHaveLength(13);
   expect(help).toContain('baton --help --all');
   expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
   for (const args of [[], ['-h'], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])

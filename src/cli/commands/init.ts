@@ -1,21 +1,27 @@
-import { Args, Flags } from '@oclif/core';
+import { Args, Errors, Flags, type Interfaces } from '@oclif/core';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { runBatonCommand } from '../../companion/console/child-command.js';
 import type { Cluster } from '../../config/cluster.js';
 import { warnAboutArpInspection } from '../../config/rules/warnings.js';
-import { routeOfResource } from '../../config/host-commands.js';
 import { writeNewKeyFile } from '../../config/key.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
 import { replaceFileSync } from '../../config/replace-file.js';
-import { isHostPrefix } from '../../config/values/address.js';
+import { isHostPrefix, subnetCidr } from '../../config/values/address.js';
+import { hasStandby } from '../../core/takeover/host/involvement.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
 import { newClusterName } from '../setup/cluster-name.js';
-import { CommandFailure } from '../command.js';
+import { CommandFailure, EXIT } from '../command.js';
 import { readStatus } from '../cutover/context.js';
-import { GenerateConfigCommand, interfaceFlag, nodeFlag, type SetupResult } from '../generate-config-command.js';
-import { assertChecksAreLocal, CHECK_FORMS, parseCheckFlag, type CheckSetting } from '../setup/check-flag.js';
+import {
+  GenerateConfigCommand,
+  interfaceFlag,
+  nodeFlag,
+  standbyFlag,
+  type SetupResult,
+} from '../generate-config-command.js';
+import { assertChecksAreLocal, CHECK_FORMS, parseCheckFlag } from '../setup/check-flag.js';
 import { allNotes, type ConfigDraft } from '../setup/draft.js';
 import {
   adviseOnRoutes,
@@ -25,16 +31,19 @@ import {
   placeRouter,
   placeVirtualIp,
   withRoles,
-  type GivenAddress,
   type PlacedAddress,
 } from '../setup/init-addresses.js';
 import {
   draftFirstPackage,
   isCreatedByInit,
   isUneditedSinceInit,
-  PACKAGE_NAME,
+  draftMonitor,
   withChecks,
 } from '../setup/init-draft.js';
+import { findOtherAddresses, findOtherName, findOtherWatchedNics, type InitRequest } from '../setup/init-request.js';
+import { notesOnMonitorNode } from '../setup/monitor-advice.js';
+import { extendMonitor } from '../setup/monitor-extension.js';
+import { forMonitor, type NamedNet } from '../setup/monitor-nets.js';
 import { localNodeOf, pathArguments, startDaemon, type LocalNode } from '../setup/local-daemon.js';
 import { chooseNetworks, findNetOfAddress, formatPrefix } from '../setup/network-choice.js';
 import { findPauseCause } from '../../host/pause-cause.js';
@@ -50,29 +59,30 @@ import { withoutSilentGateways } from '../setup/silent-gateways.js';
 import { isKeepalivedRunning } from '../setup/start-advice.js';
 import { allOrNothing, isPathTaken, type UndoList } from '../setup/undo.js';
 
+type InitFlags = Interfaces.InferredFlags<typeof Init.flags & typeof Init.baseFlags>;
+
 const APPLY_WITHIN_MS = 120_000;
 
-interface InitRequest {
-  self: LocalNode;
-  addresses: GivenAddress[];
-  routers: GivenAddress[];
-  checks: CheckSetting[];
-  cluster: string | undefined;
-  interfaces: string[];
-}
+const NOT_FROM_INIT = 'already exists, and "baton init" did not write it';
+const BOTH_FORMS = `init needs a virtual IP, or --monitor:
+  baton init 192.168.1.53   # serves an address that fails over
+  baton init --monitor      # only watches the links between hosts`;
 
 export default class Init extends GenerateConfigCommand {
-  static override summary = 'Create a cluster with a virtual IP on this host, and start batond';
+  static override summary = 'Create a cluster with a virtual IP, or a link monitor, and start batond';
   static override description = [
     'Finds the interface and the router of the address, and makes sure that no machine answers for it. The command then writes the configuration file and the cluster key, checks this host, and starts batond. Without systemd, batond starts in the background. To add the second server, run "baton join" there.',
+    'With --monitor, the cluster has no virtual IP, and only watches the links of every interface that has an address. batond then changes no network setting, unless you add --standby. To give a monitor a virtual IP later, run "baton init ADDRESS", which prints the lines to add.',
     'If a step fails, the earlier steps are undone. The command refuses a configuration file or key that it did not write. Until you edit the file or a server joins, you can repeat the command to replace the addresses and checks.',
     'For a gateway pair, give an address on each network. One public address is enough: write it as ADDRESS/LENGTH%INTERFACE, and name its router with --gateway. A link-local address names its interface in the same way. Uplinks that use DHCP or PPPoE are not supported.',
   ].join('\n\n');
+  static override usage = ['<%= command.id %> ADDRESS... [FLAGS]', '<%= command.id %> --monitor [FLAGS]'];
   static override examples = [
     '<%= config.bin %> <%= command.id %> 192.168.1.53 --check dns:example.lan',
     '<%= config.bin %> <%= command.id %> 10.77.0.100 fd77::100 --check http://127.0.0.1/health',
     "<%= config.bin %> <%= command.id %> 10.77.0.100 --check 'command:pg_isready -q' --dry-run",
     '<%= config.bin %> <%= command.id %> 10.77.0.100 fe80::1%eth0 203.0.113.100/24%eth1 --gateway 203.0.113.254',
+    '<%= config.bin %> <%= command.id %> --monitor',
   ];
   static override strict = false;
   static override args = {
@@ -89,21 +99,29 @@ export default class Init extends GenerateConfigCommand {
       multiple: true,
       multipleNonGreedy: true,
     }),
-    interface: interfaceFlag('the one whose subnet contains the address'),
+    monitor: Flags.boolean({
+      description: 'Only watch the links between hosts, without a virtual IP',
+      exclusive: ['check', 'gateway'],
+    }),
+    standby: standbyFlag,
+    interface: interfaceFlag('the one whose subnet contains the address, or all with --monitor'),
     node: nodeFlag,
     cluster: Flags.string({
-      description: 'Name of the cluster (default: the first address and a random suffix, as in vip-10-0-0-100-k3x9q)',
+      description:
+        'Name of the cluster (default: the first address or subnet and a random suffix, as in vip-10-0-0-100-k3x9q)',
     }),
     'no-start': Flags.boolean({ description: 'Write the files and check the host, but do not start batond' }),
     'dry-run': Flags.boolean({ description: 'Print the configuration file, without changing anything' }),
   };
 
   async run(): Promise<SetupResult> {
-    const { argv, flags } = await this.parse(Init);
+    const { argv, flags } = await this.parseEitherForm();
     const self = localNodeOf(flags);
     const request: InitRequest = {
       self,
-      addresses: (argv as string[]).map(parseGivenAddress),
+      isMonitor: flags.monitor,
+      wantsStandby: flags.standby,
+      addresses: argv.map(parseGivenAddress),
       routers: (flags.gateway ?? []).map(parseGivenAddress),
       checks: (flags.check ?? []).map(parseCheckFlag),
       cluster: flags.cluster,
@@ -141,6 +159,23 @@ export default class Init extends GenerateConfigCommand {
     return { ...draft, written: self.config, protection: await this.reportProtection(cluster, self) };
   }
 
+  /** The address stays a required argument of the first form, because scripts may pipe it in. */
+  private async parseEitherForm(): Promise<{ argv: string[]; flags: InitFlags }> {
+    const isMonitor = this.argv.includes('--monitor');
+    const args: Interfaces.ArgInput = isMonitor ? {} : Init.args;
+    const form = { args, baseFlags: Init.baseFlags, flags: Init.flags, enableJsonFlag: true, strict: false };
+    const { argv, flags } = await this.parse(form).catch((error: unknown) => {
+      const lacksAddress = error instanceof Errors.CLIError && 'args' in error;
+      throw lacksAddress ? new CommandFailure(BOTH_FORMS, EXIT.usage) : error;
+    });
+    if (isMonitor && argv.length > 0)
+      throw new CommandFailure(
+        `--monitor takes no address, but found "${String(argv[0])}"\nTo watch only some networks, name each with --interface. To serve a virtual IP, omit --monitor.`,
+        EXIT.usage,
+      );
+    return { argv: argv as string[], flags };
+  }
+
   private async draftNewFile(request: InitRequest): Promise<ConfigDraft> {
     const key = join(dirname(request.self.config), 'cluster.key');
     if (isPathTaken(key))
@@ -148,7 +183,28 @@ export default class Init extends GenerateConfigCommand {
         `${key} already exists, and "baton init" did not write it\nIf no cluster needs that key, remove it and retry.`,
       );
     await assertNoEarlierCluster(request.self);
-    return this.draftFile(request, key, []);
+    return request.isMonitor ? this.draftMonitorFile(request, key, []) : this.draftFile(request, key, []);
+  }
+
+  /** `watched` has the networks of an earlier run. */
+  private async draftMonitorFile(
+    request: InitRequest,
+    key: string,
+    watched: readonly NamedNet[],
+  ): Promise<ConfigDraft> {
+    const { self, interfaces, wantsStandby } = request;
+    const { found, host } = await this.surveyHost([], interfaces);
+    const chosen = interfaces.length === 0 ? found : chooseNetworks(found, host, { interfaces, addresses: [] });
+    const survey = await withoutSilentGateways(forMonitor(chosen, wantsStandby, watched));
+    const [subnet] = subnetCidr(survey.nets[0]!.addresses[0]!).split('/');
+    const cluster = request.cluster ?? newClusterName(subnet!, 'links');
+    const options = { cluster, key, node: self.name, pauseCause: findPauseCause() };
+    const draft = { text: draftMonitor(options, survey.nets), notes: allNotes(survey) };
+    this.assertValid(draft);
+    draft.notes.push(
+      ...notesOnMonitorNode({ ...options, cluster: parseCluster(draft.text), survey: chosen, wantsStandby }),
+    );
+    return draft;
   }
 
   /** `served` has the virtual IPs of an earlier run, which this host may hold. */
@@ -183,31 +239,58 @@ export default class Init extends GenerateConfigCommand {
 
   /** Returns the existing file, or its replacement if the request differs. Throws if that would discard other changes. */
   private async draftRepetition(text: string, request: InitRequest): Promise<ConfigDraft> {
-    const { config } = request.self;
-    const editAdvice = 'To change the cluster, edit that file, and run: baton apply';
-    if (!isCreatedByInit(text))
-      throw new CommandFailure(`${config} already exists, and "baton init" did not write it\n${editAdvice}`);
-    const present = parseCluster(text, config);
+    const { self, isMonitor } = request;
+    const extendsRunningMonitor = !isMonitor && (await readStatus(self))?.packages.length === 0;
+    if (!isCreatedByInit(text) && !extendsRunningMonitor) refuseFile(self, NOT_FROM_INIT);
+    const present = parseCluster(text, self.config);
     const otherName = findOtherName(present, request);
-    const difference = otherName ?? findOtherAddresses(present, request);
-    if (otherName === null && difference !== null && isUneditedSinceInit(text))
-      return this.draftFile(
-        { ...request, cluster: present.name },
-        present.key,
-        virtualIpsOn(present, request.self.name),
-      );
-    if (difference !== null) throw new CommandFailure(`${config} already exists, with ${difference}\n${editAdvice}`);
+    if (otherName !== null) refuseFile(self, `already exists, with ${otherName}`);
+    if (isMonitor) return this.draftMonitorAgain(text, present, request);
+    if (present.packages.length === 0) return this.refuseWithMissingLines(text, present, request);
+    if (!isCreatedByInit(text)) refuseFile(self, NOT_FROM_INIT);
+    const difference = findOtherAddresses(present, request);
+    if (difference !== null && isUneditedSinceInit(text))
+      return this.draftFile({ ...request, cluster: present.name }, present.key, virtualIpsOn(present, self.name));
+    if (difference !== null) refuseFile(self, `already exists, with ${difference}`);
     const draft = { text: withChecks(text, request.checks), notes: [] };
     this.assertValid(draft);
     if (isDeepStrictEqual(parseCluster(draft.text).packages, present.packages)) return { text, notes: [] };
     if (isUneditedSinceInit(text)) return draft;
-    throw new CommandFailure(`${config} has other checks, and has changed since "baton init" wrote it\n${editAdvice}`);
+    refuseFile(self, 'has other checks, and has changed since "baton init" wrote it');
+  }
+
+  private async draftMonitorAgain(text: string, present: Cluster, request: InitRequest): Promise<ConfigDraft> {
+    const { self } = request;
+    if (present.packages.length > 0)
+      refuseFile(self, 'already exists, with packages. That cluster watches its links too');
+    if (request.wantsStandby) await this.refuseLaterStandby(present, self.name);
+    const listed = present.nodes.find(({ name }) => name === self.name)!;
+    // A new survey would take a standby interface that is in use for the primary.
+    if (isUneditedSinceInit(text) && !hasStandby(listed))
+      return this.draftMonitorFile({ ...request, cluster: present.name }, present.key, listed.nets);
+    const otherNics = findOtherWatchedNics(present, request);
+    if (otherNics !== null) refuseFile(self, `already exists, with ${otherNics}`);
+    return { text, notes: [] };
+  }
+
+  /** A virtual IP changes the settings of all hosts, so an operator has to add it. Standard output gets only the lines to add. */
+  private async refuseWithMissingLines(text: string, present: Cluster, request: InitRequest): Promise<never> {
+    const { self } = request;
+    const fresh = await this.draftFile({ ...request, cluster: present.name }, present.key, []);
+    const { instruction, lines, notes, result } = extendMonitor(text, fresh.text, self);
+    this.assertValid({ text: result, notes });
+    await assertChecksAreLocal(parseCluster(result), self.name);
+    const last = [...notes, 'Nothing was changed. After the edit, run: baton apply'];
+    if (this.jsonEnabled()) throw new CommandFailure([instruction, lines, ...last].join('\n'));
+    this.logToStderr(instruction);
+    this.logFile(`\n${lines}\n`);
+    throw new CommandFailure(last.join('\n'));
   }
 
   private async start(cluster: Cluster, self: LocalNode, undo: UndoList): Promise<void> {
     await startDaemon(self, undo, (line) => this.log(line));
     // In a larger cluster, the address depends on the other nodes.
-    if (cluster.nodes.length > 1) return;
+    if (cluster.nodes.length > 1 || cluster.packages.length === 0) return;
     this.log('Waiting for batond to serve the address ...');
     await waitForStatus(cluster, self, undo.signal, ({ packages, alarms }) => {
       const conflict = alarms.find(({ what }) => what === 'address-in-use');
@@ -225,23 +308,8 @@ export default class Init extends GenerateConfigCommand {
   }
 }
 
-function findOtherName(present: Cluster, { self, cluster }: InitRequest): string | null {
-  if (!present.nodes.some(({ name }) => name === self.name)) return `no node named ${self.name}`;
-  return cluster === undefined || cluster === present.name ? null : `the cluster name ${present.name}`;
-}
-
-/** Returns what the file has instead of the requested addresses, routes and interfaces, or null. */
-function findOtherAddresses(present: Cluster, { self, addresses, routers, interfaces }: InitRequest): string | null {
-  const packages = present.packages.filter(({ name }) => name === PACKAGE_NAME);
-  const served = virtualIpsOn({ ...present, packages }, self.name);
-  const isServed = (given: GivenAddress): boolean =>
-    served.some((it) => formatPrefix(it) === formatPrefix(given) && it.nic === (given.nic ?? it.nic));
-  if (served.length !== addresses.length || !addresses.every(isServed))
-    return `other virtual IPs (${served.map(({ address }) => address).join(', ') || 'none'})`;
-  const routes = packages[0]!.resources.map(routeOfResource).filter((route) => route?.startsWith('default '));
-  if (routes.join() !== routers.map(defaultRouteVia).join()) return `other routes (${routes.join(', ') || 'none'})`;
-  const primaries = present.nodes.find(({ name }) => name === self.name)!.nets.map(({ primary }) => primary);
-  return interfaces.every((name) => primaries.includes(name)) ? null : `the interface ${primaries.join(', ')}`;
+function refuseFile({ config }: LocalNode, problem: string): never {
+  throw new CommandFailure(`${config} ${problem}\nTo change the cluster, edit that file, and run: baton apply`);
 }
 
 /** This precedes the validation of the file, whose messages would name keys that the user has never seen. */

@@ -11,7 +11,12 @@ import {
   replaceNodeNics,
   type ConfigDraft,
 } from '../setup/draft.js';
-import { isCreatedByInit } from '../setup/init-draft.js';
+import { hasStandby } from '../../core/takeover/host/involvement.js';
+import { isCreatedByInit, isMonitorFromInit } from '../setup/init-draft.js';
+import { notesOnMonitorNode } from '../setup/monitor-advice.js';
+import { forMonitor } from '../setup/monitor-nets.js';
+import { withoutSilentGateways } from '../setup/silent-gateways.js';
+import type { HostNetworkSurvey } from '../setup/survey.js';
 import { localNodeOf, type LocalNode } from '../setup/local-daemon.js';
 import { chooseNetworks } from '../setup/network-choice.js';
 import { matchUnaddressedNets } from '../setup/unaddressed-nets.js';
@@ -32,6 +37,7 @@ import {
   interfaceFlag,
   nodeFlag,
   replaceFileWithBackup,
+  standbyFlag,
   type SetupResult,
 } from '../generate-config-command.js';
 import { RemoteShell } from '../remote-shell.js';
@@ -49,6 +55,7 @@ export default class Join extends GenerateConfigCommand {
   static override description = [
     'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. A server that replaces a node needs its name and addresses, but may have other interfaces. If the cluster is running without this node, the command also starts batond here and applies the file, which does not interrupt clients.',
     'In a cluster that "baton init" created, or with --serve, the command also adds this host to the packages that list all other nodes, checks the host, and starts batond. It then overwrites no file on this host, and undoes its steps if one fails. Packages with programs other than routes are included only with --serve.',
+    'In a link monitor that "baton init --monitor" created, this host watches every interface that has an address. batond changes no network setting there, unless you add --standby.',
     'With --tie-breaker, this host becomes the arbiter instead of a node. It receives neither the configuration file nor the cluster key, but only credentials of its own. The command starts baton-tie-breaker.service, checks that the node reaches it, adds it to the configuration file on the node and, if the cluster is running, applies that file without interrupting clients. Run the command again during a key rotation.',
   ].join('\n\n');
   static override examples = [
@@ -67,7 +74,8 @@ export default class Join extends GenerateConfigCommand {
   };
   static override flags = {
     node: nodeFlag,
-    interface: interfaceFlag("those that share a subnet with the cluster's nodes"),
+    interface: interfaceFlag("those that share a subnet with the cluster's nodes, or all in a link monitor"),
+    standby: standbyFlag,
     serve: Flags.boolean({
       description:
         'Also add this host to the packages, and start batond (default: only if "baton init" created the cluster)',
@@ -102,6 +110,8 @@ export default class Join extends GenerateConfigCommand {
     const { host } = args;
     if (host.startsWith('-') && !(host === '-' && flags['tie-breaker']))
       throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
+    if (flags.standby && flags['tie-breaker'])
+      throw new CommandFailure('--standby cannot be combined with --tie-breaker', EXIT.usage);
     const withoutSsh = flags['tie-breaker'] ? CREDENTIALS_BY_HAND : COPY_BY_HAND;
     const shell = new RemoteShell(host, { ...flags, withoutSsh });
     const options = { ...flags, host, shell, stateDir: flags['state-dir'], dryRun: flags['dry-run'] };
@@ -122,7 +132,9 @@ export default class Join extends GenerateConfigCommand {
     const serves = flags.serve ?? isCreatedByInit(text);
     const isReplacement = !isNew && (await hasOtherNics(cluster, self));
     const isEdited = isNew || isReplacement;
-    const draft = isEdited ? await this.draftWithNode(text, cluster, flags.node, flags.interface) : { text, notes: [] };
+    const isMonitor = isMonitorFromInit(text, cluster);
+    if (isMonitor && flags.standby && !isEdited) await this.refuseLaterStandby(cluster, self.name);
+    const draft = isEdited ? await this.draftWithNode(text, cluster, flags) : { text, notes: [] };
     const added = serves && (isNew || flags.serve) ? packagesToJoin(cluster, flags.node, flags.serve === true) : [];
     // The timing is the same on all nodes, and only a file from "baton init" leaves its choice to baton.
     const pauseCause = isNew && isCreatedByInit(text) ? findPauseCause() : null;
@@ -133,7 +145,7 @@ export default class Join extends GenerateConfigCommand {
     this.assertValid(draft);
     const joined = parseCluster(draft.text, path);
     if (isEdited) assertRoutesFit(cluster, joined, self.name);
-    if (isEdited) draft.notes.push(...(await findSpareLinks(joined, shell)));
+    if (isEdited && !isMonitor) draft.notes.push(...(await findSpareLinks(joined, shell)));
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
     const key = (await shell.run(readFileScript(cluster.key, 'baton keygen'))).toString();
     const node = { host, shell, config: path };
@@ -168,8 +180,8 @@ export default class Join extends GenerateConfigCommand {
       this.log(
         `To copy it to the other nodes, run on each of them: baton join ${shellWord(host)}${flags.sudo ? ' --sudo' : ''}`,
       );
-    const hasKeepalived = isKeepalivedRunning();
-    if (cluster.packages.length === 0 && (isNew || hasKeepalived)) {
+    const hasKeepalived = !isMonitor && isKeepalivedRunning();
+    if (!isMonitor && cluster.packages.length === 0 && (isNew || hasKeepalived)) {
       const step = hasKeepalived
         ? `import keepalived's configuration (see "baton import --help")`
         : 'add your packages to the file';
@@ -178,26 +190,42 @@ export default class Join extends GenerateConfigCommand {
     return done;
   }
 
-  private async draftWithNode(
-    text: string,
-    cluster: Cluster,
-    node: string,
-    interfaces: string[] = [],
-  ): Promise<ConfigDraft> {
+  private async draftWithNode(text: string, cluster: Cluster, flags: JoinFlags): Promise<ConfigDraft> {
+    const { node, interface: interfaces = [], standby: wantsStandby } = flags;
     const peers = cluster.nodes.flatMap(({ name }) => ownAddresses(cluster, name));
     const known = await matchUnaddressedNets(cluster, interfaces);
     const also = [...known.keys()];
     const { found, host } = await this.surveyHost(peers, [...interfaces, ...also]);
     const isRestricted = interfaces.some((name) => !known.has(name));
     const survey = isRestricted ? chooseNetworks(found, host, { interfaces, addresses: [], also }) : found;
-    const listed = cluster.nodes.find(({ name }) => name === node);
-    if (listed !== undefined) return replaceNodeNics(text, listed, survey, known);
-    const draft = addNodeToConfig(text, cluster, node, survey, known);
-    if (draft !== null) return draft;
-    throw new CommandFailure(
-      `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry. To make it the cluster's tie-breaker instead, add --tie-breaker.`,
+    if (!isMonitorFromInit(text, cluster)) return putNode(text, cluster, node, survey, known);
+    const replacesStandby = cluster.nodes.some((it) => it.name === node && hasStandby(it));
+    const watched = await withoutSilentGateways(forMonitor(survey, wantsStandby || replacesStandby));
+    const draft = putNode(text, cluster, node, watched, known);
+    this.assertValid(draft);
+    const joined = parseCluster(draft.text);
+    draft.notes.push(
+      ...notesOnMonitorNode({ cluster: joined, node, survey, wantsStandby, pauseCause: findPauseCause() }),
     );
+    return draft;
   }
+}
+
+/** Adds the node to the file, or gives a listed one the interfaces of the survey. */
+function putNode(
+  text: string,
+  cluster: Cluster,
+  node: string,
+  survey: HostNetworkSurvey,
+  known: ReadonlyMap<string, string>,
+): ConfigDraft {
+  const listed = cluster.nodes.find(({ name }) => name === node);
+  if (listed !== undefined) return replaceNodeNics(text, listed, survey, known);
+  const draft = addNodeToConfig(text, cluster, node, survey, known);
+  if (draft !== null) return draft;
+  const problem = `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry.`;
+  if (isMonitorFromInit(text, cluster)) throw new CommandFailure(problem);
+  throw new CommandFailure(`${problem} To make it the cluster's tie-breaker instead, add --tie-breaker.`);
 }
 
 /** Returns whether this host has the addresses of its node, but not on the configured interfaces. */

@@ -7,7 +7,7 @@ import type { AddressImpact } from '../../simulation/what-if/config-change.js';
 import { applyCommand, type ConfigChangePlan } from '../plan.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
-import { pluralize, formatTimeSpan } from '../../render/text/words.js';
+import { joinWithAnd, pluralize, formatTimeSpan } from '../../render/text/words.js';
 
 /** The maximum number of lines in the table of addresses. Any further lines are only counted. */
 const MAX_LINES_SHOWN = 30;
@@ -73,13 +73,19 @@ function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer)
 }
 
 function effectsText(
-  { file, cold, moves, restarted, addresses, unrehearsed, brokenChecks = [] }: ConfigChangePlan,
+  { file, cold, moves, restarted, addresses, unrehearsed, brokenChecks = [], firstPackageNodes }: ConfigChangePlan,
   paint: Colorizer,
 ): string[] {
   const lines = [
     ...brokenChecks.map((name) =>
       paint.warn(`The changed health check of package ${name} fails on every node, although the old one passes.`),
     ),
+    ...(firstPackageNodes === undefined
+      ? []
+      : [
+          'The link monitor gets its first package, so batond restarts on all nodes, and adds nftables tables there.',
+          `It also sets the ARP and reverse-path sysctls of the listed interfaces on ${joinWithAnd(firstPackageNodes)}.`,
+        ]),
     ...moves.map(
       (move) =>
         `Before the change, package ${move.package} will move from ${move.from} to ${move.to ?? 'another node'}.`,

@@ -100,12 +100,20 @@ function addHost(summary: ProtectionSummary, { cluster, node, startsAtBoot, leas
     );
 }
 
-function nextStep({ cluster, node, status, daemonFlags }: ProtectionFacts): string {
-  if (status === null)
-    return `Next, have your init system or container start: ${['baton daemon', ...daemonFlags.map(shellWord)].join(' ')}`;
+export function adviseStartingDaemon({ daemonFlags }: ProtectionFacts): string {
+  return `Next, have your init system or container start: ${['baton daemon', ...daemonFlags.map(shellWord)].join(' ')}`;
+}
+
+/** Returns the argument of `baton join`. It is an address, because other machines may be unable to resolve the node's name. */
+export function hostToJoin({ cluster, node }: ProtectionFacts): string {
+  return cluster.nodes.find(({ name }) => name === node)!.nets[0]?.addresses[0]?.address ?? node;
+}
+
+function nextStep(facts: ProtectionFacts): string {
+  const { cluster, node, status } = facts;
+  if (status === null) return adviseStartingDaemon(facts);
   if (status.halted.includes(node)) return `Next, put this node back into service. Run: baton node run ${node}`;
-  // Other machines may be unable to resolve the node's name.
-  const host = cluster.nodes.find(({ name }) => name === node)!.nets[0]?.addresses[0]?.address ?? node;
+  const host = hostToJoin(facts);
   if (cluster.nodes.length === 1)
     return `Next, add the second server, and after it a tie-breaker. Run on that server: baton join ${host}`;
   if (hasThirdVote(cluster)) return 'Next, to find the remaining single points of failure, run: baton audit';

@@ -9,7 +9,8 @@ import { ConfigEditor } from '../../config/editor.js';
 import { describeObstacle, STEERING_BENEFIT } from '../../host/network/bond-steering.js';
 import type { PauseCause } from '../../host/pause-cause.js';
 import { CommandFailure } from '../command.js';
-import { toleratePauses } from './pause-tolerance.js';
+import { nameWatchedNets } from './monitor-nets.js';
+import { pauseTolerantTiming, setTimingIfMissing, type GeneratedTiming } from './pause-tolerance.js';
 import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
 
 export interface ConfigDraft {
@@ -61,10 +62,11 @@ export interface NewClusterOptions {
 
 /** A network is dedicated to heartbeats if nothing shows that it carries other traffic. */
 const isDedicated = (net: DiscoveredNet, nets: readonly DiscoveredNet[]): boolean =>
-  net !== nets[0] && !net.hasVirtualIp && !net.isUplink && net.addresses.length > 0;
+  net.watchedAs === undefined && net !== nets[0] && !net.hasVirtualIp && !net.isUplink && net.addresses.length > 0;
 
 /** The networks of a gateway are named `lan` and `wan`, and those of a server `public`. Further ones get a number. */
 export function networkName(net: DiscoveredNet, nets: readonly DiscoveredNet[]): string {
+  if (net.watchedAs !== undefined) return net.watchedAs;
   const isWan = ({ isUplink, addresses }: DiscoveredNet): boolean => isUplink === true || addresses.length === 0;
   const served = nets.filter(({ hasVirtualIp }) => hasVirtualIp);
   const isGateway = served.some(isWan) && !served.every(isWan);
@@ -108,7 +110,9 @@ function joinedSteeringNotes({ nets }: Cluster, name: string, { steering }: Disc
 
 /** Returns the notes on the host and on the networks of a new file. */
 export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
-  const withoutTarget = nets.filter((net) => net.gateway === undefined && !isDedicated(net, nets));
+  const withoutTarget = nets.filter(
+    (net) => net.gateway === undefined && net.watchedAs === undefined && !isDedicated(net, nets),
+  );
   const advice = withoutTarget.map(
     (net) =>
       `network ${networkName(net, nets)} has no ping target; with one, a silent fault of ${net.primary} also causes a failover while the network is quiet, or if it affects only one direction, and if the network splits, the packages move to the target's side automatically; choose a device that is always on, such as a switch, and add to that network under nets: targets: [ADDRESS]`,
@@ -119,28 +123,30 @@ export function allNotes({ nets, notes }: HostNetworkSurvey): string[] {
 /** Fills an empty file with the settings of a cluster whose only node is this host. */
 export function describeHost(
   file: ConfigEditor,
-  { cluster, key, node, pauseCause }: NewClusterOptions,
+  { cluster, key, node }: Omit<NewClusterOptions, 'pauseCause'>,
   nets: readonly DiscoveredNet[],
-  hasFrugalTiming = false,
+  timing: GeneratedTiming | null,
 ): void {
   assertNodeNameNotReserved(node);
   file.set(['cluster'], cluster);
   file.set(['key'], key);
   file.set(['log'], { format: 'text' }, { isLine: true, comment: 'one readable line per message instead of JSON' });
-  toleratePauses(file, pauseCause, hasFrugalTiming);
-  for (const net of nets) {
-    const { gateway } = net;
-    const settings = {
-      heartbeat: isDedicated(net, nets) ? 'private' : 'public',
-      ...(gateway && { targets: [gateway] }),
-      ...(net.steering && whyNotSteered(net, nets) === null && { bondPorts: 'steer' }),
-    };
-    file.set(['nets', networkName(net, nets)], settings, {
-      isLine: true,
-      ...(gateway && { comment: 'baton pings the gateway to verify that an interface works' }),
-    });
-  }
+  setTimingIfMissing(file, timing);
+  for (const net of nets) describeNet(file, net, nets);
   for (const net of nets) putNet(file, node, networkName(net, nets), net);
+}
+
+function describeNet(file: ConfigEditor, net: DiscoveredNet, nets: readonly DiscoveredNet[]): void {
+  const { gateway } = net;
+  const settings = {
+    heartbeat: isDedicated(net, nets) ? 'private' : 'public',
+    ...(gateway && { targets: [gateway] }),
+    ...(net.steering && whyNotSteered(net, nets) === null && { bondPorts: 'steer' }),
+  };
+  file.set(['nets', networkName(net, nets)], settings, {
+    isLine: true,
+    ...(gateway && { comment: 'baton pings the gateway to verify that an interface works' }),
+  });
 }
 
 /** Lets a new pair without a quorum serve while its router is away. */
@@ -158,14 +164,15 @@ export function draftNewConfig(
   pauseCause: PauseCause | null = null,
 ): ConfigDraft {
   const file = new ConfigEditor(`${HEADER}\ncluster: x\nkey: x\n`);
-  describeHost(file, { cluster, key, node, pauseCause }, survey.nets);
+  describeHost(file, { cluster, key, node }, survey.nets, pauseTolerantTiming(pauseCause));
   file.set(['key'], key, { comment: 'create this file with: baton keygen' });
   return { text: file.text() + SAMPLE_SECTIONS, notes: allNotes(survey) };
 }
 
 /**
  * Adds a node to a configuration. Each of the host's networks is matched to the configured network on which other nodes
- * have the same subnet, unless `known` maps its interface to one. Returns null if there is no match at all.
+ * have the same subnet, unless `known` maps its interface to one. A link monitor also gains the networks that it lacked.
+ * Returns null if there is no match at all.
  */
 export function addNodeToConfig(
   text: string,
@@ -178,17 +185,20 @@ export function addNodeToConfig(
   const file = new ConfigEditor(text);
   const theirs = cluster.nodes.flatMap((it) => it.nets);
   const joined = new Set<string>();
+  const unmatched: DiscoveredNet[] = [];
   const more: string[] = [];
   for (const net of nets) {
     const subnets = net.addresses.map(subnetCidr);
-    const name =
-      known.get(net.primary) ??
-      theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))))?.net;
+    const matches = theirs.filter(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))));
+    // A monitor has a network for each interface, so several may have the same subnet.
+    const match = net.watchedAs === undefined ? matches[0] : matches.find((it) => !joined.has(it.net));
+    const name = known.get(net.primary) ?? match?.net;
     const shared = net.addresses.find(({ address }) =>
       theirs.some(({ addresses }) => addresses.some((it) => it.address === address)),
     );
     if (shared !== undefined)
       more.push(`${net.primary} was left out because another node has ${shared.address} too, as behind a NAT`);
+    else if (name === undefined && net.watchedAs !== undefined) unmatched.push(net);
     else if (name === undefined)
       more.push(
         `${net.primary} was left out because no other node has an address in ${subnets.join(' or ') || 'its network'}`,
@@ -201,6 +211,15 @@ export function addNodeToConfig(
       more.push(...net.notes, ...joinedSteeringNotes(cluster, name, net));
     }
   }
+  const present = cluster.nets.map(({ name }) => ({ net: name }));
+  for (const net of nameWatchedNets(unmatched, present)) {
+    describeNet(file, net, nets);
+    putNet(file, node, networkName(net, nets), net);
+    more.push(
+      ...net.notes,
+      `${net.primary} is on a new network, ${networkName(net, nets)}, which has no other host yet`,
+    );
+  }
   for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no interface on network ${name}`);
   if (cluster.quorum === 'none' && cluster.nodes.length === 2) {
     file.remove(['quorum']);
@@ -208,6 +227,13 @@ export function addNodeToConfig(
     more.push('two of the three servers must now be online: if two fail, the last server no longer serves alone');
   }
   return joined.size === 0 ? null : { text: file.text(), notes: [...notes, ...more] };
+}
+
+/** Returns the keys that `addNodeToConfig` may have changed when it added the node. */
+export function keysOfNode({ nodes, nets, packages }: Cluster, node: string): string[] {
+  const othersNets = nodes.filter(({ name }) => name !== node).flatMap((other) => other.nets.map(({ net }) => net));
+  const ownNets = packages.length === 0 ? nets.filter(({ name }) => !othersNets.includes(name)) : [];
+  return ['quorum', `nodes.${node}`, ...ownNets.map(({ name }) => `nets.${name}`)];
 }
 
 /** Gives a listed node the interfaces of the server that replaces it. Throws `CommandFailure` if one is missing. */
@@ -250,7 +276,7 @@ export function addNodeToPackages(
     }
     file.set([...path, node], String(priorityOfNewNode(pkg.nodePriorities)));
   }
-  toleratePauses(file, pauseCause);
+  setTimingIfMissing(file, pauseTolerantTiming(pauseCause));
   return file.text();
 }
 

@@ -1,15 +1,18 @@
 /** The text of the file that `baton init` writes. Its first line shows where it came from. The functions are pure. */
 import { createHash } from 'node:crypto';
+import type { Cluster } from '../../config/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import type { CheckSetting } from './check-flag.js';
 import { describeHost, keepServingWithoutTarget, networkName, type NewClusterOptions } from './draft.js';
+import { MONITOR_TIMING, pauseTolerantTiming } from './pause-tolerance.js';
 import type { DiscoveredNet } from './survey.js';
 
 export const PACKAGE_NAME = 'vip';
 
 /** The checksum covers the rest of the file. */
 const STAMP = /^# Created by "baton init" \(([0-9a-f]{8})\)\..*\n/m;
-const HEADER = '# All keys are described in: man 5 baton-config\ncluster: x\nkey: x\n';
+const MANUAL_HINT = '# All keys are described in: man 5 baton-config\n';
+const HEADER = `${MANUAL_HINT}cluster: x\nkey: x\n`;
 
 const checksum = (body: string): string => createHash('sha256').update(body).digest('hex').slice(0, 8);
 
@@ -18,7 +21,20 @@ const stamp = (body: string): string =>
 
 export const isCreatedByInit = (text: string): boolean => STAMP.test(text);
 
+/** A file from another source may lack packages only because they have yet to be imported or written. */
+export const isMonitorFromInit = (text: string, { packages }: Cluster): boolean =>
+  isCreatedByInit(text) && packages.length === 0;
+
 export const isUneditedSinceInit = (text: string): boolean => stamp(text.replace(STAMP, '')) === text;
+
+export const withoutHeader = (text: string): string => text.replace(STAMP, '').replace(MANUAL_HINT, '');
+
+export function draftMonitor(options: NewClusterOptions, nets: readonly DiscoveredNet[]): string {
+  const file = new ConfigEditor(HEADER);
+  const hasStandby = nets.some(({ standby }) => standby.length > 0);
+  describeHost(file, options, nets, hasStandby ? pauseTolerantTiming(options.pauseCause) : MONITOR_TIMING);
+  return stamp(file.text());
+}
 
 export interface FirstPackage {
   /** Each virtual IP, with the network of the host that holds it. */
@@ -35,7 +51,7 @@ export function draftFirstPackage(
 ): string {
   const file = new ConfigEditor(HEADER);
   const hasFrugalTiming = nets.every(({ standby }) => standby.length === 0);
-  describeHost(file, options, nets, hasFrugalTiming);
+  describeHost(file, options, nets, pauseTolerantTiming(options.pauseCause, hasFrugalTiming));
   file.set(['quorum'], 'none', {
     comment: 'two nodes may both answer if they lose contact; on a third machine, run: baton join NODE --tie-breaker',
   });

@@ -8,6 +8,7 @@ import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { hasSystemd } from '../cutover/system.js';
 import { warnAboutEnabledKeepalived } from './preconditions.js';
+import { keysOfNode } from './draft.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
 
@@ -32,7 +33,7 @@ export async function joinRunningCluster(
 ): Promise<boolean> {
   const plan = await planOnNode(remote);
   if (plan === null || !(isReplacement || plan.joining.includes(name))) return false;
-  const otherEdits = describeOtherEdits(remote, plan, ['quorum', `nodes.${name}`]);
+  const otherEdits = describeOtherEdits(remote, plan, keysOfNode(cluster, name));
   if (isReplacement) {
     if (otherEdits !== null) throw new CommandFailure(otherEdits);
     await applyOnNode(remote, log);

@@ -20,15 +20,36 @@ const GENERATED_LINE = new RegExp(`^timing: \\{ nodeTimeout: (?:${TOLERANT}|5s) 
  */
 export const FRUGAL = { nodeTimeout: '3100ms', heartbeat: '400ms', poll: '400ms', carrierPoll: '200ms' };
 
-/** A file that already has a timing keeps it. */
-export function toleratePauses(file: ConfigEditor, cause: PauseCause | null, isFrugal = false): void {
-  if (cause === null || file.hasMapping(['timing']) || file.scalar(['timing']) !== undefined) return;
-  const advice = isFrugal ? 'for a faster failover, delete this line and run: baton apply' : HOW_TO_SHORTEN;
-  file.set(['timing'], isFrugal ? FRUGAL : { nodeTimeout: TOLERANT }, {
-    isLine: true,
-    comment: `${REASONS[cause]}; ${advice}`,
-  });
+/** The value of `timing` in a generated file, and the comment beside it. */
+export interface GeneratedTiming {
+  value: Readonly<Record<string, string>>;
+  comment: string;
 }
 
-/** Removes the line that `toleratePauses` wrote, unless it was edited. */
+/** No address moves in such a monitor, so the slower timing costs no client anything. */
+export const MONITOR_TIMING: GeneratedTiming = {
+  value: FRUGAL,
+  comment: 'saves CPU time; to notice a fault sooner, delete this line and run: baton apply',
+};
+
+/** Returns null if the default timing suits the host. */
+export function pauseTolerantTiming(cause: PauseCause | null, isFrugal = false): GeneratedTiming | null {
+  if (cause === null) return null;
+  const advice = isFrugal ? 'for a faster failover, delete this line and run: baton apply' : HOW_TO_SHORTEN;
+  return { value: isFrugal ? FRUGAL : { nodeTimeout: TOLERANT }, comment: `${REASONS[cause]}; ${advice}` };
+}
+
+export function setTimingIfMissing(file: ConfigEditor, timing: GeneratedTiming | null): void {
+  if (timing === null || file.has(['timing'])) return;
+  file.set(['timing'], timing.value, { isLine: true, comment: timing.comment });
+}
+
+/** Returns the timing as a line of a file, without its comment. */
+export function timingLine(timing: GeneratedTiming | null): string {
+  if (timing === null) return 'timing: default';
+  const settings = Object.entries(timing.value).map(([key, value]) => `${key}: ${value}`);
+  return `timing: { ${settings.join(', ')} }`;
+}
+
+/** Removes the line of a pause-tolerant timing, unless it was edited. */
 export const withoutGeneratedTiming = (text: string): string => text.replace(GENERATED_LINE, '');

@@ -31,12 +31,16 @@ function isSettled({ state, checks = {}, ready }: PackageStatus): boolean {
   return state === 'running' && !results.includes(null) && (ready?.ok !== false || results.includes(false));
 }
 
-/** Waits for the health checks and the standby nodes. It does not fail, because the summary reports what is missing. */
+const hasTestedLinks = ({ nics, paths }: NodeStatus): boolean =>
+  nics.every(({ health }) => health !== 'suspect') && paths.every(({ state }) => state === 'up');
+
+/** Waits for the health checks and the standby nodes, or for a monitor's links. It does not fail, because the summary reports what is missing. */
 export async function waitUntilSettled(cluster: Cluster, self: LocalNode): Promise<void> {
   try {
-    await waitForStatus(cluster, self, undefined, ({ packages, halted }) =>
-      halted.includes(self.name) || packages.every(isSettled) ? null : 'unsettled',
-    );
+    await waitForStatus(cluster, self, undefined, (status) => {
+      if (cluster.packages.length === 0) return hasTestedLinks(status) ? null : 'untested';
+      return status.halted.includes(self.name) || status.packages.every(isSettled) ? null : 'unsettled';
+    });
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
   }

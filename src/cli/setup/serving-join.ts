@@ -23,6 +23,7 @@ import {
   virtualIpsOn,
 } from './preconditions.js';
 import { waitForStatus, waitUntilSettled } from './protection.js';
+import { keysOfNode } from './draft.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { replaceFileScript, restoreFileScript } from './remote-files.js';
 import { allOrNothing, isPathTaken, type UndoList } from './undo.js';
@@ -70,9 +71,8 @@ async function assertMayJoin(join: ServingJoin, plan: ConfigChangePlan | null, i
   await assertIsThisHost(join);
   // A command that was killed may have written the file without applying it.
   const ownKeys = [
-    'quorum',
+    ...keysOfNode(cluster, self.name),
     'timing',
-    `nodes.${self.name}`,
     ...cluster.packages.flatMap(({ name }) => [`packages.${name}.nodes`, `packages.${name}.nodePriorities`]),
   ];
   const otherEdits = plan && describeOtherEdits(remote, plan, plan.joining.includes(self.name) ? ownKeys : []);

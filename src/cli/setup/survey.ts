@@ -21,6 +21,8 @@ export interface DiscoveredNet {
   isUplink?: boolean;
   isLeased?: boolean;
   hasVirtualIp?: boolean;
+  /** The network's name in a link monitor, where no network has a special role. */
+  watchedAs?: string;
   /** Present if the network is on an active-backup bond. */
   steering?: BondSteering;
   /** Notes that matter only if this network is used. */

@@ -36,7 +36,7 @@ export function checkPackageCount({ packages }: Cluster): ConfigFinding[] {
 const SUPPORTED = { nodes: 8, packages: 50, addresses: 500, nets: 25, nics: 100 };
 
 function warnAbove(supported: number, count: number, what: string, path: ConfigKeyPath): ConfigFinding[] {
-  const text = `${count} ${what} are more than the ${supported} that baton supports; it accepts them, but test a failover under load before you rely on this cluster`;
+  const text = `${count} ${what} are more than the ${supported} that baton supports; it accepts them, but test this cluster under load before you rely on it`;
   return count > supported ? [{ path, atKey: true, text }] : [];
 }
 

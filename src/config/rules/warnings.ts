@@ -31,7 +31,7 @@ function nicsOf(cluster: Cluster, net: Net): string[] {
 }
 
 /** Warns about a network on which baton could never prove that a silent NIC has failed. */
-function checkFailureDetectable(cluster: Cluster, net: Net): ConfigFinding[] {
+export function checkFailureDetectable(cluster: Cluster, net: Net): ConfigFinding[] {
   if (net.targets.length > 0) return [];
   const path = ['nets', net.name];
   const nodes = cluster.nodes.filter((node) => node.nets.some((it) => it.net === net.name));
@@ -70,6 +70,9 @@ function checkFailureDetectable(cluster: Cluster, net: Net): ConfigFinding[] {
   return [];
 }
 
+const hasAllNodes = ({ nodes }: Cluster, { name }: Net): boolean =>
+  nodes.every(({ nets }) => nets.some(({ net }) => net === name));
+
 function heartbeats(cluster: Cluster): ConfigFinding[] {
   if (cluster.nodes.length < 2) return [];
   const carrying = cluster.nets.filter((net) => net.heartbeat !== undefined);
@@ -86,6 +89,8 @@ function heartbeats(cluster: Cluster): ConfigFinding[] {
   return carrying.flatMap((net) =>
     cluster.nodes.flatMap((node): ConfigFinding[] => {
       const mine = node.nets.find((it) => it.net === net.name);
+      // The hosts of a link monitor need only one common network.
+      if (!mine && cluster.packages.length === 0 && carrying.some((other) => hasAllNodes(cluster, other))) return [];
       if (!mine)
         return [
           {

@@ -1,7 +1,7 @@
 /** Simulates pauses and power losses, at each phase of the heartbeat, with the timing that is generated on a virtual machine. */
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { toleratePauses } from '../../../src/cli/setup/pause-tolerance.js';
+import { pauseTolerantTiming, setTimingIfMissing } from '../../../src/cli/setup/pause-tolerance.js';
 import { ConfigEditor } from '../../../src/config/editor.js';
 import { start, VIP, type Kind } from '../../core/membership/simulated-cluster.js';
 
@@ -9,7 +9,7 @@ const PHASES_MS = Array.from({ length: 16 }, (_, i) => 25 * i);
 
 async function startAtPhase(kind: Kind, isFrugal: boolean, phaseMs: number) {
   const file = new ConfigEditor('cluster: shop\n');
-  toleratePauses(file, 'virtual-machine', isFrugal);
+  setTimingIfMissing(file, pauseTolerantTiming('virtual-machine', isFrugal));
   const { timing } = parse(file.text()) as { timing: Record<string, string> };
   const cluster = await start(kind, {}, { timing });
   await cluster.wait(5 + phaseMs / 1000);

@@ -6,7 +6,7 @@ interface NodeInCluster {
   self: ClusterNode;
 }
 
-const hasStandby = ({ nets }: ClusterNode): boolean => nets.some(({ standby }) => standby.length > 0);
+export const hasStandby = ({ nets }: ClusterNode): boolean => nets.some(({ standby }) => standby.length > 0);
 
 /** Returns whether addresses can move to or between the node's interfaces, which is what the sysctls are for. */
 export function needsSysctls({ cluster, self }: NodeInCluster): boolean {
