@@ -104,12 +104,13 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
   });
 
   test('baton status shows both NICs, and --check exits with 0 on a healthy node', () => {
-    const { code, stdout, stderr } = run('status', '--check');
+    expect(run('status').stdout).toMatch(/^alpha +online +eth0 up$/m);
+    const { code, stdout, stderr } = run('status', '--check', '--verbose');
     expect(stderr).toBe('');
     expect(code).toBe(0);
     expect(stdout).toMatch(/^cluster shop, node alpha\n/m);
     expect(stdout).toMatch(/public +eth0 +primary +up .* 10\.77\.0\.1\/24/);
-    expect(stdout).toMatch(/ +eth1 +standby +up .* ready/);
+    expect(stdout).toMatch(/ +eth1 +standby +up .*\s+ready/);
     expect(stdout).not.toContain('\u001b');
   });
 
@@ -119,6 +120,22 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
     expect(stdout).toMatch(/^network public, full polling\n/);
     expect(stdout).toMatch(/Every interface can reach every other interface/);
     expect(code).toBe(0);
+  });
+
+  test('baton links --watch prints the interfaces again and again', async () => {
+    const watcher = spawn('ip', ['netns', 'exec', alpha, process.execPath, baton, 'links', '--watch'], { env });
+    let text = '';
+    watcher.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
+    try {
+      await waitUntil('the second screen', () => text.split('eth0  primary interface').length > 2, { everyMs: 250 });
+      expect(watcher.exitCode).toBeNull();
+    } finally {
+      watcher.kill();
+    }
+  });
+
+  test('baton why begins with the state of a network', () => {
+    expect(run('why', 'public').stdout).toMatch(/^Network public is up/);
   });
 
   test('the JSON output of links and why uses ISO 8601 timestamps', () => {

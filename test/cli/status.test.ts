@@ -4,7 +4,7 @@ import { eventText, evidenceText } from '../../src/render/text/events-text.js';
 import { withDeadPaths } from '../../src/render/text/released-paths.js';
 import { connectivityByNetwork } from '../../src/render/text/connectivity.js';
 import { linksText } from '../../src/render/text/links-text.js';
-import { connectivityMatrixText } from '../../src/render/text/matrix-text.js';
+import { connectivityText } from '../../src/render/text/matrix-text.js';
 import { ansiColors, colorizerFor, noColors } from '../../src/render/text/colors.js';
 import { problemTexts } from '../../src/render/diagnosis/diagnose.js';
 import { buildStatusDocument } from '../../src/render/status-document.js';
@@ -104,12 +104,14 @@ test('the output of baton status matches its snapshot', () => {
     cluster shop, node alpha
     batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
 
+    Interfaces of alpha (this node):
     NETWORK  NIC   ROLE     HEALTH             SINCE  RX PKT/S  TX PKT/S  ADDRESSES
     public   eth0  primary  down (no carrier)    2 s         -         -  -
                ping target 10.77.0.254 does not answer
              eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64
-               locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
+               locked by ann (cable work, 1 min left), in use, ping target 10.77.0.254 answers, sends poll frames
 
+    Networks of alpha (this node):
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
     public   eth1        full                 1"
   `);
@@ -124,8 +126,9 @@ test('on a narrow terminal, baton status prints notes below each NIC and reports
     public   eth0  primary  down (no carrier)    2 s         -         -  -
                ping target 10.77.0.254 does not answer
              eth1  standby  up                 1 min    12 346       0.4  10.77.0.1/24 fd77::1/64
-               locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
+               locked by ann (cable work, 1 min left), in use, ping target 10.77.0.254 answers, sends poll frames
 
+    Networks of alpha (this node):
     NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
     public   eth1        full                 1
 
@@ -144,13 +147,13 @@ test('the output of baton links matches its snapshot', () => {
       received by    no other interface
       ping target    10.77.0.254 does not answer, last reply 2 s ago
 
-    eth1  standby interface of network public, up for 1 min, sends poll frames
+    eth1  standby interface of network public, up for 1 min
       addresses      10.77.0.1/24 fd77::1/64
       packets        1 000 received, 1 000 sent
       receives from  beta/eth0 120 ms ago
       received by    beta/eth0 130 ms ago
       ping target    10.77.0.254 answers, last reply 40 ms ago
-      ready          yes
+      standby        in use
       locked         by ann: cable work"
   `);
 });
@@ -169,7 +172,7 @@ test('the connectivity matrix of an older daemon has a row for a configured NIC 
     'silent alpha/eth0',
     'silent beta/eth1',
   ]);
-  expect(connectivityMatrixText(matrix!, noColors).join('\n')).toMatchInlineSnapshot(`
+  expect(connectivityText(daemon.status, [matrix!], noColors).join('\n')).toMatchInlineSnapshot(`
     "network public, full polling
     Loss
     sender ↓ receiver →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
@@ -177,8 +180,11 @@ test('the connectivity matrix of an older daemon has a row for a configured NIC 
     alpha/eth1                 lost           -         ok       lost
     beta/eth0                  lost          ok          -       lost
     beta/eth1                  lost        lost       lost          -
-    alpha/eth0 can neither send nor receive. Check the interface, its cable and its switch port.
-    beta/eth1 can neither send nor receive. Check the interface, its cable and its switch port."
+
+    On network public, alpha/eth0 can neither send nor receive. Check the interface, its cable and its
+    switch port.
+    On network public, beta/eth1 can neither send nor receive. Check the interface, its cable and its
+    switch port."
   `);
 });
 
@@ -200,7 +206,7 @@ test("if only a node's heartbeats are blocked, `baton links`, `baton test` and `
   const matrix = releasedMatrix({ ...daemon, status: blocked });
   expect(matrix?.suspicions.map(({ what }) => what)).not.toContain('node');
   const path: HeartbeatPathStatus = { peer: 'beta', net: 'public', kind: 'public', state: 'down', rerouted: false };
-  expect(heartbeatPathTable([path], blocked.alarms, noColors).at(-1)).toBe(text);
+  expect(heartbeatPathTable([path], blocked, noColors).at(-1)).toBe(text);
   expect(peerDetailText(blocked.peers[0]!, blocked, noColors)).toEqual(['beta  offline for 10 s', `  ${text}`]);
 });
 

@@ -11,8 +11,9 @@ import { measureConnectivity } from '../../client/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
 import { linksText } from '../../render/text/links-text.js';
-import { connectivityMatrixText } from '../../render/text/matrix-text.js';
+import { connectivityText } from '../../render/text/matrix-text.js';
 import { parseSinceFlag } from '../since-flag.js';
+import { watchScreen } from '../watch.js';
 import { linkHistoryText, lossEpisodeText, worstPathsFirst } from '../output/link-history-text.js';
 import { nicsToJson, type NicJson } from '../../render/status-document.js';
 import { colorizerFor, type Colorizer } from '../../render/text/colors.js';
@@ -44,6 +45,42 @@ function historySpanMs(since: string): number {
   throw new CommandFailure(`--since: found "${since}"; expected ${expected}`, EXIT.usage);
 }
 
+/** The same answer for people and for programs. */
+interface LinksView {
+  lines: string[];
+  json: LinksJson;
+}
+
+async function interfacesView(control: Control, paint: Colorizer): Promise<LinksView> {
+  const daemon = await control.status();
+  const paths = heartbeatPathTable(daemon.status.paths, daemon.status, paint);
+  return {
+    lines: [...linksText(daemon, paint), ...(paths.length > 0 ? ['', ...paths] : [])],
+    json: linksToJson(daemon),
+  };
+}
+
+async function matrixView(control: Control, cluster: Cluster | null, paint: Colorizer): Promise<LinksView> {
+  const { daemon, matrices } = await measureConnectivity(control, cluster);
+  return {
+    lines: connectivityText(daemon.status, matrices, paint),
+    json: { ...linksToJson(daemon), matrix: matrices },
+  };
+}
+
+async function historyLines(control: Control, history: LinkHistory, paint: Colorizer): Promise<string[]> {
+  const lines = linkHistoryText(history, paint);
+  const lossy = worstPathsFirst(history).filter(({ total }) => total.lossRatio > 0);
+  if (lossy.length > 0) lines.push('');
+  const { spanMs } = history;
+  for (const { from, to } of lossy.slice(0, EPISODES_SHOWN)) {
+    const { paths, until } = await control.linkHistory({ from, to, ...(spanMs !== undefined && { spanMs }) });
+    const text = paths[0] && lossEpisodeText(paths[0], until);
+    if (text) lines.push(text);
+  }
+  return lines;
+}
+
 export default class Links extends BatonCommand {
   static override summary = "Show details of this node's interfaces and heartbeat paths";
   static override description = `Each interface is shown with its speed, error counters and switch port, and with the loss, round-trip time and jitter of its paths. With --matrix, every interface in the cluster briefly sends poll frames, and the command shows the loss and round-trip time between all interfaces. If a path is dead, lossy or slow, it names the likely cause (an interface, one direction of a link, a switch, a trunk or a ping target) and exits with code ${EXIT.degraded}.`;
@@ -55,6 +92,7 @@ export default class Links extends BatonCommand {
   ];
   static override enableJsonFlag = true;
   static override flags = {
+    watch: Flags.boolean({ char: 'w', description: 'Refresh every second until interrupted', default: false }),
     matrix: Flags.boolean({ description: 'Test each network and show its connectivity matrix', default: false }),
     history: Flags.boolean({
       description: 'Show the loss and latency of each path in the last 24 hours',
@@ -72,43 +110,25 @@ export default class Links extends BatonCommand {
     const { flags } = await this.parse(Links);
     const paint = colorizerFor(process.stdout);
     const range = flags.since === undefined ? {} : { spanMs: historySpanMs(flags.since) };
-    return this.withDaemon(flags['run-dir'], async (control) => {
-      if (flags.history) {
-        const history = await control.linkHistory(range);
-        if (flags.since !== undefined && history.spanMs === undefined)
-          this.warn('This batond is an older version, which has only the last 24 hours. Restart it to upgrade it.');
-        if (!this.jsonEnabled()) await this.showHistory(control, history, paint);
-        return { ...linksToJson(await control.status()), history };
-      }
-      if (!flags.matrix) {
-        const daemon = await control.status();
-        for (const line of linksText(daemon, paint)) this.log(line);
-        const { paths } = daemon.status;
-        if (paths.length > 0)
-          for (const line of ['', ...heartbeatPathTable(paths, daemon.status.alarms, paint)]) this.log(line);
-        return linksToJson(daemon);
-      }
-      const cluster = await this.clusterFile(flags.config, flags['run-dir']);
-      const { daemon, matrices: matrix } = await measureConnectivity(control, cluster);
-      for (const [i, connectivity] of matrix.entries()) {
-        if (i > 0) this.log('');
-        for (const line of connectivityMatrixText(connectivity, paint)) this.log(line);
-      }
-      if (matrix.some(hasFault)) process.exitCode = EXIT.degraded;
-      return { ...linksToJson(daemon), matrix };
-    });
+    const cluster = flags.matrix ? await this.clusterFile(flags.config, flags['run-dir']) : null;
+    const read = (): Promise<LinksView> =>
+      this.withDaemon(flags['run-dir'], (control) => {
+        if (flags.history) return this.historyView(control, range, paint);
+        return flags.matrix ? matrixView(control, cluster, paint) : interfacesView(control, paint);
+      });
+    if (flags.watch && !this.jsonEnabled()) await watchScreen(async () => (await read()).lines, this.withPathFlags);
+    const { lines, json } = await read();
+    for (const line of lines) this.log(line);
+    if (json.matrix?.some(hasFault)) process.exitCode = EXIT.degraded;
+    return json;
   }
 
-  private async showHistory(control: Control, history: LinkHistory, paint: Colorizer): Promise<void> {
-    for (const line of linkHistoryText(history, paint)) this.log(line);
-    const lossy = worstPathsFirst(history).filter(({ total }) => total.lossRatio > 0);
-    if (lossy.length > 0) this.log('');
-    const { spanMs } = history;
-    for (const { from, to } of lossy.slice(0, EPISODES_SHOWN)) {
-      const { paths, until } = await control.linkHistory({ from, to, ...(spanMs !== undefined && { spanMs }) });
-      const text = paths[0] && lossEpisodeText(paths[0], until);
-      if (text) this.log(text);
-    }
+  private async historyView(control: Control, range: { spanMs?: number }, paint: Colorizer): Promise<LinksView> {
+    const history = await control.linkHistory(range);
+    if (range.spanMs !== undefined && history.spanMs === undefined)
+      this.warn('This batond is an older version, which has only the last 24 hours. Restart it to upgrade it.');
+    const lines = this.jsonEnabled() ? [] : await historyLines(control, history, paint);
+    return { lines, json: { ...linksToJson(await control.status()), history } };
   }
 
   /**

@@ -1,20 +1,19 @@
 import { Flags } from '@oclif/core';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
-import { NoDaemon, NotRunning } from '../../client/control.js';
+import { NotRunning } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { exitWhenStdoutCloses } from '../interruption.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { checkText } from '../output/problem-text.js';
 import { buildStatusDocument, type StatusDocument } from '../../render/status-document.js';
 import { statusText } from '../output/status-text.js';
-import { redrawScreen, terminalSize } from '../terminal.js';
+import { terminalSize } from '../terminal.js';
+import { watchScreen } from '../watch.js';
 
 export default class Status extends BatonCommand {
   static override summary = "Show alarms and the state of the nodes, the packages and this node's interfaces";
   static override description = [
     'Problems are listed first, each with its cause, its effect on clients and what to do. CRITICAL means that clients cannot reach a service, or that split brain is possible. WARNING means that baton has absorbed a fault, or that redundancy is reduced.',
+    'Without packages, one table shows the interfaces of all hosts, with the round-trip times from this node.',
     'The SINCE column counts from the moment when batond on this node saw the change, so it never exceeds the uptime of batond. For the history of a package, use "baton report".',
   ].join('\n\n');
   static override examples = [
@@ -41,11 +40,15 @@ export default class Status extends BatonCommand {
   async run(): Promise<StatusDocument> {
     const { flags } = await this.parse(Status);
     const runDir = flags['run-dir'];
-    if (flags.watch && !this.jsonEnabled()) await this.watch(runDir, flags.verbose);
+    const paint = colorizerFor(process.stdout);
+    if (flags.watch && !this.jsonEnabled())
+      await watchScreen(async () => {
+        const latest = await this.withDaemon(runDir, (control) => control.status());
+        return statusText(latest, paint, { ...terminalSize(), isVerbose: flags.verbose });
+      }, this.withPathFlags);
     const daemon = await this.withDaemon(runDir, (control) => control.status()).catch(async (error: unknown) => {
       throw error instanceof NotRunning ? await withGateAdvice(error, flags.config, flags['state-dir']) : error;
     });
-    const paint = colorizerFor(process.stdout);
     const options = { ...terminalSize(), isVerbose: flags.verbose, omitsProblems: flags.check };
     for (const line of statusText(daemon, paint, options)) this.log(line);
     if (flags.check) {
@@ -55,24 +58,6 @@ export default class Status extends BatonCommand {
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
     }
     return buildStatusDocument(daemon, Date.now());
-  }
-
-  /** Redraws the status every second and never returns. If the daemon restarts, the loop waits for it. */
-  private async watch(runDir: string, isVerbose: boolean): Promise<never> {
-    const paint = colorizerFor(process.stdout);
-    exitWhenStdoutCloses();
-    for (;;) {
-      let lines: string[];
-      try {
-        const daemon: DaemonStatus = await this.withDaemon(runDir, (control) => control.status());
-        lines = statusText(daemon, paint, { ...terminalSize(), isVerbose });
-      } catch (error) {
-        if (!(error instanceof NoDaemon)) throw error;
-        lines = error.message.split('\n').map(paint.bad);
-      }
-      redrawScreen(lines.map(this.withPathFlags));
-      await sleep(1000);
-    }
   }
 }
 

@@ -21,7 +21,7 @@ import { measureConnectivity } from '../../client/full-polling.js';
 import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { pingTestText } from '../output/ping-test-text.js';
 import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
-import { connectivityMatrixText } from '../../render/text/matrix-text.js';
+import { connectivityText } from '../../render/text/matrix-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { requireTrustedCommands } from '../trusted-file.js';
@@ -104,9 +104,11 @@ export default class Test extends BatonCommand {
     const fencing = net === undefined && nic === undefined ? await testFencing(cluster, self.name) : [];
     const paint = colorizerFor(process.stdout);
     for (const line of pingTestText(connections, paint)) this.log(line);
-    const alarms = connectivity?.daemon.status.alarms ?? [];
-    if (paths.length > 0) for (const line of ['', ...heartbeatPathTable(paths, alarms, paint)]) this.log(line);
-    for (const matrix of hearing) for (const line of ['', ...connectivityMatrixText(matrix, paint)]) this.log(line);
+    if (connectivity) {
+      const { status } = connectivity.daemon;
+      const sections = [heartbeatPathTable(paths, status, paint), connectivityText(status, hearing, paint)];
+      for (const lines of sections) if (lines.length > 0) for (const line of ['', ...lines]) this.log(line);
+    }
     this.showFencing(fencing);
     const good =
       fencing.every(({ answers }) => answers !== false) &&

@@ -3,11 +3,13 @@ import type { Avoidance } from '../../core/base/avoidance.js';
 import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
-import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
+import type { DecisionExplanation, NodeStatus, PackageStatus } from '../../core/status.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
 import { nicDetailText, peerNicDetailText, portDetailText } from '../../render/text/links-text.js';
+import { networkDetailText } from '../../render/text/network-text.js';
+import { networkNames } from '../../render/host-nics.js';
 import { isoTimeConverter } from '../../render/status-document.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { formatTimeSpan } from '../../render/text/words.js';
@@ -39,6 +41,12 @@ interface Explanation extends Pick<PackageStatus, 'priorities' | 'failback'> {
    * entries are included too, because `decisions` does not cover their health.
    */
   earlier: JournalLine[];
+}
+
+/** baton records the addresses and routes of every network, but has no use for them on one without a standby interface. */
+function isUnusedRecord({ subject, cause }: DecisionExplanation, { nets, nics }: NodeStatus): boolean {
+  if (cause !== 'observed' || !nets.some(({ name }) => name === subject)) return false;
+  return !nics.some((nic) => nic.role === 'standby' && (nic.nets ?? [nic.net]).includes(subject));
 }
 
 export default class Why extends BatonCommand {
@@ -89,8 +97,8 @@ export default class Why extends BatonCommand {
       )
       .sort((a, b) => a.at - b.at);
     const pkg = status.packages.find(({ name }) => name === subject);
-    const known = [status.nics, status.nets, status.packages].flatMap((them) => them.map(({ name }) => name));
-    known.push(status.node, ...status.peers.map(({ node }) => node));
+    const known = [status.nics, status.packages].flatMap((them) => them.map(({ name }) => name));
+    known.push(...networkNames(status), status.node, ...status.peers.map(({ node }) => node));
     if (status.membership?.arbiter !== undefined) known.push('arbiter');
     known.push('key', ...status.nics.flatMap(({ ports = [] }) => ports.map((it) => it.nic)));
     for (const { node, nicHealth = {} } of status.peers)
@@ -105,7 +113,9 @@ export default class Why extends BatonCommand {
     if (decisions.length === 0 && earlier.length === 0 && !known.includes(subject)) {
       throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
-    if (nic !== undefined) for (const line of nicDetailText(nic, status, paint)) this.log(line);
+    if (nic !== undefined) for (const line of nicDetailText(nic, status, paint, flags.verbose)) this.log(line);
+    const isNetwork = networkNames(status).includes(subject);
+    if (isNetwork) for (const line of networkDetailText(subject, status, paint)) this.log(line);
     if (pkg !== undefined) for (const line of packageDetailText(pkg, status, paint, flags.verbose)) this.log(line);
     if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
@@ -114,16 +124,15 @@ export default class Why extends BatonCommand {
     const avoided = avoidancesOf(subject, status);
     // The details of a NIC include its avoidances.
     if (nic === undefined) for (const it of avoided) this.log(`  avoided   ${paint.warn(avoidanceText(it))}`);
-    if (nic !== undefined || pkg !== undefined) this.log();
-    if (decisions.length === 0 && !hasNoDecisions)
+    const shown = decisions.filter((it) => !isUnusedRecord(it, status));
+    if (nic !== undefined || pkg !== undefined || (isNetwork && shown.length > 0)) this.log();
+    if (shown.length === 0 && !hasNoDecisions && !isNetwork)
       this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
-    if (decisions.length > MAX_LINES_SHOWN)
+    if (shown.length > MAX_LINES_SHOWN)
       this.log(
-        paint.dim(
-          `Showing the last ${MAX_LINES_SHOWN} of ${decisions.length} decisions. Use --json to see all of them.`,
-        ),
+        paint.dim(`Showing the last ${MAX_LINES_SHOWN} of ${shown.length} decisions. Use --json to see all of them.`),
       );
-    for (const decision of decisions.slice(-MAX_LINES_SHOWN))
+    for (const decision of shown.slice(-MAX_LINES_SHOWN))
       for (const line of decisionText(decision, status.now, paint, flags.verbose)) this.log(line);
     const when = hasNoDecisions ? 'Recent' : 'Earlier';
     if (earlier.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);

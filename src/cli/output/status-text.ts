@@ -6,14 +6,21 @@
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../core/status.js';
 import type { Colorizer } from '../../render/text/colors.js';
-import { clusterText, membershipText, nodeTable, packageNotes, packageTable } from '../../render/text/cluster-text.js';
+import {
+  clusterText,
+  membershipText,
+  nodeTable,
+  packageNotes,
+  packageTable,
+  peerStandbyNotes,
+} from '../../render/text/cluster-text.js';
 import { configStatusText } from './config-status-text.js';
 import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
 import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
-import { bondPortText, nicHealthText } from '../../render/text/links-text.js';
+import { bondPortText, nicHealthText, readinessText } from '../../render/text/links-text.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { hostTable } from '../../render/text/host-table.js';
 import { fitsWidth, formatTable, visibleWidth } from '../../render/text/table.js';
@@ -31,7 +38,8 @@ function notes(nic: NicStatus, status: NodeStatus, paint: Colorizer, isVerbose: 
     const until = nic.locked.until === undefined ? '' : `, ${formatTimeSpan(nic.locked.until - status.now)} left`;
     parts.push(paint.warn(`locked by ${nic.locked.owner} (${nic.locked.reason}${until})`));
   }
-  if (nic.ready) parts.push(nic.ready.ok ? 'ready' : paint.bad(`not ready: ${nic.ready.why.join(', ')}`));
+  const readiness = readinessText(nic, status, paint);
+  if (readiness !== null) parts.push(readiness);
   for (const port of nic.ports ?? []) parts.push(`port ${bondPortText(port, paint)}`);
   for (const [target, { answers, note }] of Object.entries(nic.targets)) {
     const how = note === undefined ? '' : ` (${note})`;
@@ -79,7 +87,8 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number, isV
     ];
   });
   const lines = formatTable(columns, rows, paint.dim);
-  if (fitsWidth(lines, width)) return lines;
+  const heading = `Interfaces of ${status.node} (this node):`;
+  if (fitsWidth(lines, width)) return [heading, ...lines];
   const [titles, ...short] = formatTable(
     columns.slice(0, -1),
     rows.map((row) => row.slice(0, -1)),
@@ -87,6 +96,7 @@ function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number, isV
   );
   const indent = ' '.repeat(2 + Math.max(...status.nics.map(({ net }) => visibleWidth(net)), visibleWidth('NETWORK')));
   return [
+    heading,
     titles!,
     ...short.flatMap((line, i) => [line, ...(rows[i]!.at(-1) === '' ? [] : [`${indent}  ${rows[i]!.at(-1)!}`])]),
   ];
@@ -105,7 +115,7 @@ function netTable({ status }: DaemonStatus, paint: Colorizer): string[] {
     net.polling === 'full' ? paint.warn('full') : 'light',
     formatCount(net.switches),
   ]);
-  return formatTable(columns, rows, paint.dim);
+  return [`Networks of ${status.node} (this node):`, ...formatTable(columns, rows, paint.dim)];
 }
 
 function daemonText({ version, uptimeMs, lateness }: DaemonStatus, paint: Colorizer, isVerbose: boolean): string[] {
@@ -248,7 +258,9 @@ function screenBody(
       ...table(packageTable(status, paint, tableWidth)),
       ...prose(packageNotes(status, paint, omitted.includes('package notes'))),
     ],
-    status.peers.length > 0 ? table(nodeTable(status, paint, tableWidth)) : [],
+    status.peers.length > 0
+      ? [...table(nodeTable(status, paint, tableWidth)), ...prose(peerStandbyNotes(status, paint))]
+      : [],
     prose([
       `${identityText(daemon, paint)}${hint}`,
       ...daemonText(daemon, paint, isVerbose),

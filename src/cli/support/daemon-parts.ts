@@ -57,7 +57,7 @@ export function daemonArchiveEntries(answers: DaemonSupportData | Error): Suppor
     part('status.txt', ({ daemon }) => [
       ...statusText(daemon, noColors, { isVerbose: true }),
       '',
-      ...linksText(daemon, noColors),
+      ...linksText(daemon, noColors, true),
     ]),
     part('status.json', ({ daemon }) => [toTerminalSafeJson(daemon, 2)]),
     part('events.txt', ({ journal }) => journal.map((line) => eventText(line, noColors, true))),

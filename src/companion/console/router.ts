@@ -27,7 +27,8 @@ import type { ConsoleSnapshot } from './snapshot.js';
 import { AdminActions } from './admin-actions.js';
 import { TokenVerifier } from './token.js';
 import { eventDetailView, eventsView } from './view/events.js';
-import { connectivityView } from './view/connectivity.js';
+import { markup } from '../../render/html/markup.js';
+import { connectivityView, faultList } from './view/connectivity.js';
 import { pathsView } from './view/paths.js';
 import { timelineView } from './view/timeline.js';
 import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
@@ -155,8 +156,9 @@ export class ConsoleRouter {
       case 'POST /cause':
         return { html: eventDetailView(all, readNumberField(body, 'id', 1, Number.MAX_SAFE_INTEGER)).source };
       case 'POST /hearing': {
-        const { matrices } = await measureConnectivity(controlFor(control, requester), cluster);
-        return { html: connectivityView(matrices, { isTestResult: true }).source };
+        const { daemon, matrices } = await measureConnectivity(controlFor(control, requester), cluster);
+        const view = connectivityView(matrices, { isTestResult: true });
+        return { html: markup`${view}${faultList(daemon.status, matrices)}`.source };
       }
       case 'POST /path':
         return pathsView(control, this.#snapshot().daemon.status, parsePathChartRequest(body));

@@ -94,7 +94,7 @@ export function truncateBytes(text: string, max: number): string {
 export function messageParagraphs({ summary, text, impact, action, console: link }: NotificationMessage): string[] {
   return [
     summary ?? text,
-    impact && `Effect on clients: ${impact}`,
+    impact && `Effect: ${impact}`,
     action && `What to do: ${action}`,
     link && `Web console: ${link}`,
   ].filter((part): part is string => Boolean(part));

@@ -1,6 +1,7 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus, AlarmSubject } from '../../core/status.js';
+import { joinWithAnd } from '../text/words.js';
 import { catalogEntry } from './catalog.js';
 import type { AlarmEntry } from './entry.js';
 import { fixSentence, placementFix } from './fix.js';
@@ -49,7 +50,7 @@ export function describeAlarm(
   const { danger, action = entry.action } = (all.length === 0 ? entry.withoutPackages : undefined) ?? entry;
   const sentences = [
     ...(danger === undefined ? [] : [danger]),
-    ...cutOff.map((net) => `Clients cannot reach ${status.node} on network ${net}.`),
+    cutOffText(status.node, cutOff),
     servicesSummary(services),
   ].filter((it) => it !== '');
   return {
@@ -142,7 +143,12 @@ function clientNetworksDown(status: NodeStatus): string[] {
   return networksDown(status).filter((name) => !status.heartbeatCables?.some(({ net }) => net === name));
 }
 
+/** Returns '' if there are no such networks. */
+export function cutOffText(node: string, nets: readonly string[]): string {
+  if (nets.length === 0) return '';
+  return `${node} is cut off from ${nets.length === 1 ? 'network' : 'the networks'} ${joinWithAnd(nets)}.`;
+}
+
 export function effectWithoutPackages(status: NodeStatus): string {
-  const down = clientNetworksDown(status);
-  return down.length === 0 ? '' : `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
+  return cutOffText(status.node, clientNetworksDown(status));
 }

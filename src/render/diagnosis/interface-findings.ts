@@ -2,11 +2,13 @@
 import type { UnlistedAddress } from '../../core/input.js';
 import type { Fix } from '../alarm/fix.js';
 import type { About } from '../alarm/entry.js';
+import { cutOffText } from '../alarm/describe.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { networksDown } from '../alarm/service-state.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 import type { HeartbeatPathStatus, NicCondition, NodeStatus } from '../../core/status.js';
 import { nicStateClause, nicStateLabel } from '../events/states.js';
+import { peerStandbySentences } from '../host-nics.js';
 import { faultObservation, formatAttachment, placesToCheck } from '../text/fault-text.js';
 import { joinWithAnd } from '../text/words.js';
 import { absentFarNode } from './cable-ends.js';
@@ -210,10 +212,15 @@ function failureFinding(status: NodeStatus, nics: readonly KnownNic[], report: N
     down.some(({ nic }) => report?.nets.some((it) => it.name === net && it.carrier === nic));
   const lost = report === undefined ? [] : networksDown(report).filter(isListed);
   const netOf = ({ nic }: KnownNic): string => report?.nics.find(({ name }) => name === nic)?.net ?? '';
-  const absorbed = (report?.nets ?? [])
-    .filter(({ name, carrier }) => carrier !== undefined && !lost.includes(name) && down.map(netOf).includes(name))
-    .map(({ name, carrier }) => ` Network ${name} is using ${carrier}.`);
-  // In a cluster without packages, clients use the node's own addresses.
+  const absorbed =
+    report === undefined
+      ? peerStandbySentences(status, node, (primary) => down.some(({ nic }) => nic === primary))
+      : report.nets
+          .filter(
+            ({ name, carrier }) => carrier !== undefined && !lost.includes(name) && down.map(netOf).includes(name),
+          )
+          .map(({ name, carrier }) => `Network ${name} is using ${carrier}.`);
+  // In a cluster without packages, the node's own addresses are the service.
   const isOutage = report?.packages.length === 0 && lost.length > 0;
   const sentence = (some: KnownNic[]): string => `${downNicsSentence(some)}${reroutingText(status, some)}`;
   const alike = down.map((it): Fact => {
@@ -232,8 +239,8 @@ function failureFinding(status: NodeStatus, nics: readonly KnownNic[], report: N
       down.length === 1
         ? `Interface ${down[0]!.nic} on ${node} is down`
         : `${down.length} interfaces on ${node} are down`,
-    text: `${sentence(down)}${absorbed.join('')}`,
-    ...(isOutage && { effect: `Clients cannot reach ${node} on network ${lost.join(', ')}.` }),
+    text: [sentence(down), ...absorbed].join(' '),
+    ...(isOutage && { effect: cutOffText(node, lost) }),
     ...adviseOnNics(lost.length > 0 ? nics.filter((it) => lost.includes(netOf(it))) : down),
     topic: `nics ${node}`,
   };

@@ -3,6 +3,8 @@ import { describeAlarms } from '../alarm/describe.js';
 import { isNodeOnline, onlineNodeNames } from '../alarm/heard.js';
 import { serviceSentence, serviceState, serviceStates, type ServiceState } from '../alarm/service-state.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+import { nodeOf } from '../../core/health/state.js';
+import { nicCondition, peerStandbySentences } from '../host-nics.js';
 import { explainCause } from '../events/causes.js';
 import { nodeStateLabel } from '../events/states.js';
 import type {
@@ -24,6 +26,7 @@ import { standbyFindings } from '../diagnosis/standby-findings.js';
 import { providerAddressText } from './provider-text.js';
 import { fitsWidth, formatTable } from './table.js';
 import { pluralize, formatTimeSpan } from './words.js';
+import { wrapWords } from './wrap.js';
 
 /** The state of a node as `baton status` shows it. */
 export type ShownNodeState = 'alive' | 'suspect' | 'lost' | 'left' | 'halted';
@@ -46,7 +49,7 @@ export function nodeStates({ node, peers, halted, roles }: NodeStatus): Record<s
 export function clusterText({ status }: DaemonStatus, paint: Colorizer, isVerbose: boolean): string[] {
   const lines: string[] = [];
   if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint, isVerbose));
-  if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
+  if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint), ...peerStandbyNotes(status, paint));
   if (status.packages.length > 0) lines.push('', ...packageTable(status, paint), ...packageNotes(status, paint));
   return lines;
 }
@@ -192,6 +195,14 @@ export function nodeTable(status: NodeStatus, paint: Colorizer, width = Infinity
   return fitsWidth(full, width) ? full : formatTable(columns, rows(countPaths), paint.dim);
 }
 
+/** Names the standby interfaces that other nodes use. If the primary is down, that problem already does. */
+export function peerStandbyNotes(status: NodeStatus, paint: Colorizer): string[] {
+  const sentences = status.peers.flatMap(({ node }) =>
+    peerStandbySentences(status, node, (primary) => nicCondition(status, node, primary)?.health !== 'down'),
+  );
+  return sentences.map((text) => paint.warn(text));
+}
+
 function listPaths(paths: readonly HeartbeatPathStatus[], paint: Colorizer): string {
   return paths.map((path) => pathText(path, paint)).join(', ');
 }
@@ -203,10 +214,14 @@ function countPaths(paths: readonly HeartbeatPathStatus[], paint: Colorizer): st
   return [...others.map((path) => pathText(path, paint)), ...count].join(', ');
 }
 
-function pathText({ net, kind, state, rerouted }: HeartbeatPathStatus, paint: Colorizer): string {
-  const name = net === kind ? net : `${net} (${kind})`;
-  const stateText = state === 'up' ? paint.good('up') : paint.bad('down');
-  return `${name} ${stateText}${rerouted ? paint.warn(' rerouted') : ''}`;
+function pathText(path: HeartbeatPathStatus, paint: Colorizer): string {
+  return `${path.net} ${pathStateText(path, paint)}`;
+}
+
+/** A path that is down carries no heartbeats, even if they were rerouted to it. */
+function pathStateText({ state, rerouted }: HeartbeatPathStatus, paint: Colorizer): string {
+  if (state === 'down') return paint.bad('down');
+  return `${paint.good('up')}${rerouted ? paint.warn(' rerouted') : ''}`;
 }
 
 function paintPackage({ state, enabled }: PackageStatus, service: ServiceState, paint: Colorizer): string {
@@ -395,20 +410,27 @@ function reasonText({ cause, text, from }: NonNullable<PackageStatus['reasons']>
 
 /**
  * Formats the heartbeat paths to the other nodes for `baton links` and `baton test`, with the known causes of any that
- * are down.
+ * are down. Those commands also print the located faults, so a cause that repeats one is left out.
  */
 export function heartbeatPathTable(
   paths: readonly HeartbeatPathStatus[],
-  alarms: readonly Alarm[],
+  status: NodeStatus,
   paint: Colorizer,
 ): string[] {
   const columns = ['PEER', 'NETWORK', 'KIND', 'STATE'].map((title) => ({ title }));
-  const rows = paths.map(({ peer, net, kind, state, rerouted }) => [
-    peer,
-    net,
-    kind,
-    `${state === 'up' ? paint.good('up') : paint.bad('down')}${rerouted ? paint.warn(' rerouted') : ''}`,
-  ]);
-  const causes = alarms.filter(({ what }) => what === 'path-down' || what === 'heartbeats-blocked');
-  return [...formatTable(columns, rows, paint.dim), ...causes.map(({ text }) => paint.bad(text))];
+  const rows = paths.map((path) => [path.peer, path.net, path.kind, pathStateText(path, paint)]);
+  const causes = status.alarms.filter(
+    (alarm) => alarm.what === 'heartbeats-blocked' || (alarm.what === 'path-down' && !isLocated(status, alarm)),
+  );
+  return [...formatTable(columns, rows, paint.dim), ...causes.flatMap(({ text }) => wrapWords(text).map(paint.bad))];
+}
+
+/** Returns whether a located fault explains why the heartbeat path is down, because poll frames do not pass either. */
+function isLocated({ node, nets }: NodeStatus, { about }: Alarm): boolean {
+  const { faults = [], paths = [] } = nets.find(({ name }) => name === about.net)?.quality ?? {};
+  const ends = [node, about.node];
+  const between = paths.filter(
+    ({ from, to }) => nodeOf(from) !== nodeOf(to) && ends.includes(nodeOf(from)) && ends.includes(nodeOf(to)),
+  );
+  return faults.some(({ state }) => state === 'dead') && between.some(({ state }) => state === 'dead');
 }

@@ -2,7 +2,7 @@
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NetStatus, NodeStatus } from '../../core/status.js';
-import { lossFindings, type MeasuredNetwork } from './loss-findings.js';
+import type { MeasuredNetwork } from './loss-findings.js';
 import { suspicionOf, type SuspectedFault } from './suspicions.js';
 
 export interface NetworkConnectivity extends MeasuredNetwork {
@@ -72,6 +72,7 @@ export function pathLookup({ quality }: MeasuredNetwork): (from: string, to: str
 }
 
 /** Returns whether any path of the network is dead, lossy or slow. */
-export function hasFault(matrix: NetworkConnectivity): boolean {
-  return matrix.suspicions.length > 0 || lossFindings(matrix).length > 0;
+export function hasFault({ suspicions, quality }: NetworkConnectivity): boolean {
+  const { faults = [], paths = [] } = quality ?? {};
+  return suspicions.length > 0 || faults.length > 0 || paths.some(({ state }) => state === 'lossy');
 }

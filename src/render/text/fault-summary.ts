@@ -1,6 +1,7 @@
 /** Lists the faults of several networks together, each once and with the name of its network. */
 import { silentNodesOf } from '../../core/health/quality/dead-parts.js';
-import type { FaultyPathState, LinkFaultStatus } from '../../core/reporting/link-status.js';
+import { nodeOf } from '../../core/health/state.js';
+import type { FaultyPathState, LinkFaultStatus, LinkQualityStatus } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import { isOwnProblem } from '../diagnosis/path-findings.js';
@@ -15,32 +16,41 @@ export interface FaultSummary {
   text: string;
 }
 
-/** Returns the faults of the networks that `names` lists, or of all networks. Absent nodes come first. */
-export function summarizeFaults(status: NodeStatus, names?: readonly string[]): FaultSummary[] {
-  const nets = status.nets.filter(({ name }) => names?.includes(name) ?? true);
+interface MeasuredNet {
+  net: string;
+  quality?: LinkQualityStatus | undefined;
+}
+
+/** Returns the faults of `nets`, which are by default all networks of this node. Absent nodes come first. */
+export function summarizeFaults(
+  status: NodeStatus,
+  nets: readonly MeasuredNet[] = status.nets.map(({ name, quality }) => ({ net: name, quality })),
+): FaultSummary[] {
   const links = linksByNic(status);
   const offline = new Set<string>();
   // Networks that share a standby report the same faults, which count for the first of them.
   const found = new Map<string, FaultSummary>();
   const add = (key: string, summary: FaultSummary): void => void found.set(key, found.get(key) ?? summary);
-  for (const { name, quality } of nets) {
+  for (const { net, quality } of nets) {
     for (const fault of quality?.faults ?? []) {
       const nodes = offlineNodesBehind(status, fault);
       for (const node of nodes) offline.add(node);
       if (nodes.length === 0)
-        add(JSON.stringify(fault), { state: fault.state ?? 'lossy', text: networkFaultSentence(name, fault, links) });
+        add(JSON.stringify(fault), { state: fault.state ?? 'lossy', text: networkFaultSentence(net, fault, links) });
     }
     const loss = quality && unlocatedLoss(quality);
-    if (loss) add(loss, { state: 'lossy', text: `On network ${name}, ${loss}` });
+    if (loss) add(loss, { state: 'lossy', text: `On network ${net}, ${loss}` });
   }
-  const members = configuredNics(status).filter(({ net }) => nets.some(({ name }) => name === net));
-  // The paths of a node whose batond is stopped are unknown, so the locator has nothing to explain.
-  const stopped = status.peers.filter(
-    ({ node, health }) => health === 'left' && members.some((it) => it.node === node),
-  );
+  const members = configuredNics(status).filter(({ net }) => nets.some((it) => it.net === net));
+  // The paths of a node that is stopped or was never heard are unknown, so the locator has nothing to explain.
+  const peers = status.peers.filter(({ node }) => members.some((it) => it.node === node));
+  const senders = nets.flatMap(({ quality }) => quality?.paths ?? []).map(({ from }) => nodeOf(from));
+  const stopped = peers.filter(({ health }) => health === 'left');
+  const unheard = peers.filter(({ node, health }) => health === 'unheard' && !senders.includes(node));
   const absences = [
     ...[...offline].map((node) => `${node} is offline. Check its power, its cables and its batond.`),
     ...stopped.map(({ node }) => `Nothing is received from ${node}, because its batond is stopped.`),
+    ...unheard.map(({ node }) => `No heartbeat has arrived from ${node} since batond started on this node.`),
   ];
   return [...absences.map((text): FaultSummary => ({ state: 'dead', text })), ...found.values()];
 }

@@ -141,7 +141,7 @@ export function locationText(fault: LinkFaultStatus, links: Links = {}): string 
 
 /** Says in full sentences where to look. */
 export function placesToCheck(fault: LinkFaultStatus): string {
-  if (isUnnamedSplit(fault)) return advice(fault);
+  if (isUnnamedSplit(fault)) return 'Check the trunk between their switches.';
   return fault.alternatives ? `${locationText(fault)}. Check them in that order.` : `Check ${placeText(fault)}.`;
 }
 
@@ -150,7 +150,7 @@ function advice(fault: LinkFaultStatus): string {
     case 'interface':
       return `Check ${fault.isOnlyLarge ? 'its MTU' : DIRECTIONS[fault.direction].check}, its cable and its switch port.`;
     case 'trunk':
-      return `Check the trunk between ${isUnnamedSplit(fault) ? 'their' : 'the'} switches.`;
+      return 'Check the trunk between the switches.';
     case 'switch':
       return 'Check that switch.';
     case 'target':
@@ -181,5 +181,6 @@ export function faultSentence(fault: LinkFaultStatus, links: Links = {}): string
 
 /** Like `faultSentence`, for a place where the network is not evident. */
 export function networkFaultSentence(net: string, fault: LinkFaultStatus, links: Links = {}): string {
-  return `${networkObservation(net, fault, links)}. ${whereToLook(fault, links)}`;
+  const where = isUnnamedSplit(fault) ? placesToCheck(fault) : whereToLook(fault, links);
+  return `${networkObservation(net, fault, links)}. ${where}`;
 }

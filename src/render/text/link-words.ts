@@ -36,17 +36,33 @@ export function formatSwitchPort(neighbor: SwitchPort): string {
   return `switch ${neighbor.switch}, port ${formatPort(neighbor)}`;
 }
 
-/** Lists the error counters that are not zero. */
-export function formatErrors({ rx, tx, rxCrc, rxDropped, txDropped }: NonNullable<LinkDetails['errors']>): string {
-  const counters: [number, string][] = [
-    [rx, 'receive'],
-    [rxCrc, 'CRC'],
-    [tx, 'send'],
-    [rxDropped, 'dropped in'],
-    [txDropped, 'dropped out'],
-  ];
+type Counters = NonNullable<LinkDetails['errors']>;
+
+function listCounters(counters: readonly [count: number, name: string][]): string {
   const counted = counters.filter(([count]) => count > 0);
-  return counted.map(([count, name]) => `${formatCount(count)} ${name}`).join(', ') || 'none';
+  return counted.map(([count, name]) => `${formatCount(count)} ${name}`).join(', ');
+}
+
+/** Lists the error counters that are not zero. */
+export function formatErrors({ rx, tx, rxCrc }: Counters): string {
+  return (
+    listCounters([
+      [rx, 'receive'],
+      [rxCrc, 'CRC'],
+      [tx, 'send'],
+    ]) || 'none'
+  );
+}
+
+/**
+ * Lists the frames that the kernel dropped, or returns '' if there are none. They are no errors, because the kernel also
+ * counts every frame of a protocol that no program listens to.
+ */
+export function formatDropped({ rxDropped, txDropped }: Counters): string {
+  return listCounters([
+    [rxDropped, 'incoming'],
+    [txDropped, 'outgoing'],
+  ]);
 }
 
 /** Returns the switch ports of a NIC. A bond has one for each of its ports. */

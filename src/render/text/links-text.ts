@@ -12,9 +12,8 @@ import type { BondPortStatus } from '../../core/reporting/bond-status.js';
 import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NicCondition, NicHealth, NicStatus, NodeStatus, PeerStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
-import { linksByNic } from './connectivity.js';
-import { formatErrors, formatLatency, formatSpeed, formatSwitchPort } from './link-words.js';
-import { lossFindings } from './loss-findings.js';
+import { summarizeFaults } from './fault-summary.js';
+import { formatDropped, formatErrors, formatLatency, formatSpeed, formatSwitchPort } from './link-words.js';
 import { lossText } from './matrix-text.js';
 import { formatTable } from './table.js';
 import { formatCount, formatTimeSpan } from './words.js';
@@ -40,6 +39,18 @@ export function nicHealthText(nic: NicCondition, paint: Colorizer): string {
   return nic.health === 'up' && nic.reason !== undefined ? paint.warn(text) : colorByNicHealth(nic.health, text, paint);
 }
 
+/**
+ * Says whether a standby interface is in use or could take over. Returns null for a primary, and if only the interface's
+ * health, which is shown anyway, keeps it from being ready.
+ */
+export function readinessText({ name, ready }: NicStatus, { nets }: NodeStatus, paint: Colorizer): string | null {
+  if (ready === undefined) return null;
+  if (nets.some(({ carrier }) => carrier === name)) return paint.warn('in use');
+  if (ready.ok) return 'ready';
+  const reasons = ready.why.filter((_, i) => ready.faults?.[i]?.code !== 'health');
+  return reasons.length === 0 ? null : paint.bad(`not ready: ${reasons.join(', ')}`);
+}
+
 /** Formats a row that has a label and any number of lines. */
 function labeled(label: string, lines: readonly string[]): string[] {
   return lines.map((line, i) => `  ${i === 0 ? label : ''}`.padEnd(LABEL_WIDTH) + line);
@@ -60,16 +71,25 @@ function linkSummary(link: LinkDetails): string {
   return [formatSpeed(link), neighbor ? formatSwitchPort(neighbor) : unknown].filter(Boolean).join(', ');
 }
 
+function counterRows({ errors }: LinkDetails): [label: string, text: string][] {
+  if (errors === undefined) return [];
+  const rows: [string, string][] = [
+    ['errors', formatErrors(errors)],
+    ['dropped', formatDropped(errors)],
+  ];
+  return rows.filter(([, text]) => text !== '');
+}
+
 function linkRows(link: LinkDetails = {}): string[] {
   const summary = linkSummary(link);
   const ports = Object.entries(link.ports ?? {}).flatMap(([name, port]) => {
-    const lines = [linkSummary(port), port.errors ? `errors: ${formatErrors(port.errors)}` : ''];
+    const lines = [linkSummary(port), ...counterRows(port).map(([label, text]) => `${label}: ${text}`)];
     return labeled(`port ${name} `, lines.filter(Boolean));
   });
   return [
     ...ports,
     ...labeled('link', summary ? [summary] : []),
-    ...labeled('errors', link.errors ? [formatErrors(link.errors)] : []),
+    ...counterRows(link).flatMap(([label, text]) => labeled(label, [text])),
   ];
 }
 
@@ -126,10 +146,10 @@ function macText({ mac, use }: NonNullable<NicStatus['macs']>[number], paint: Co
 }
 
 /** Formats one NIC with the evidence for its health. */
-export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Colorizer): string[] {
+export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Colorizer, isVerbose = false): string[] {
   const { now, nets } = status;
   const lines = [
-    `${paint.bold(nic.name)}  ${nic.role} interface of network ${(nic.nets ?? [nic.net]).join(', ')}, ${nicHealthText(nic, paint)} for ${formatTimeSpan(now - nic.since)}${nic.poller ? ', sends poll frames' : ''}`,
+    `${paint.bold(nic.name)}  ${nic.role} interface of network ${(nic.nets ?? [nic.net]).join(', ')}, ${nicHealthText(nic, paint)} for ${formatTimeSpan(now - nic.since)}${nic.poller && isVerbose ? ', sends poll frames' : ''}`,
     `  addresses      ${nic.carrying.length > 0 ? nic.carrying.join(' ') : paint.dim('none')}`,
     `  packets        ${formatCount(nic.rxPackets)} received, ${formatCount(nic.txPackets)} sent`,
   ];
@@ -147,7 +167,8 @@ export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Coloriz
       `  ping target    ${target} ${answers ? 'answers' : paint.warn('does not answer')}${ago}${note === undefined ? '' : ` (${note})`}`,
     );
   }
-  if (nic.ready) lines.push(`  ready          ${nic.ready.ok ? 'yes' : paint.bad(`no: ${nic.ready.why.join(', ')}`)}`);
+  const readiness = readinessText(nic, status, paint);
+  if (readiness !== null) lines.push(...labeled('standby', [readiness]));
   lines.push(...labeled('avoided', avoidancesOf(nic.name, status).map(avoidanceText).map(paint.warn)));
   if (nic.locked) lines.push(`  locked         ${paint.warn(`by ${nic.locked.owner}: ${nic.locked.reason}`)}`);
   return lines;
@@ -168,12 +189,9 @@ export function peerNicDetailText(peer: PeerStatus, nic: string, status: NodeSta
   ];
 }
 
-export function linksText({ status }: DaemonStatus, paint: Colorizer): string[] {
-  const links = linksByNic(status);
-  // Networks that share a standby have the same findings.
-  const findings = new Set(status.nets.flatMap(({ quality }) => (quality ? lossFindings({ quality, links }) : [])));
+export function linksText({ status }: DaemonStatus, paint: Colorizer, isVerbose = false): string[] {
   return [
-    ...status.nics.flatMap((nic, i) => [...(i > 0 ? [''] : []), ...nicDetailText(nic, status, paint)]),
-    ...[...findings].flatMap((text) => ['', ...wrapWords(text).map(paint.bad)]),
+    ...status.nics.flatMap((nic, i) => [...(i > 0 ? [''] : []), ...nicDetailText(nic, status, paint, isVerbose)]),
+    ...summarizeFaults(status).flatMap(({ text }) => ['', ...wrapWords(text).map(paint.bad)]),
   ];
 }

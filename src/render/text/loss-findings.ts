@@ -1,6 +1,5 @@
-/** Says in sentences where a network has dead, lossy or slow paths. */
+/** Words the loss on a network that no located fault explains. */
 import type { LinkDetails, LinkQualityStatus } from '../../core/reporting/link-status.js';
-import { faultSentence } from './fault-text.js';
 import { formatLoss } from './link-words.js';
 import { pluralize } from './words.js';
 
@@ -8,14 +7,6 @@ export interface MeasuredNetwork {
   quality?: LinkQualityStatus;
   /** The speed and switch port of each NIC, by `node/nic`. */
   links?: Record<string, LinkDetails>;
-}
-
-/** Returns a sentence for each fault, or one for the lossy paths if there is no fault yet. It is empty if all is well. */
-export function lossFindings({ quality, links = {} }: MeasuredNetwork): string[] {
-  if (quality === undefined) return [];
-  if (quality.faults.length > 0) return quality.faults.map((fault) => faultSentence(fault, links));
-  const loss = unlocatedLoss(quality);
-  return loss === null ? [] : [loss];
 }
 
 /** Describes the lossy paths of a network on which no fault is located. Returns null if there is nothing of the kind. */

@@ -1,13 +1,28 @@
 /** Formats a network's connectivity matrix: the loss and round-trip time of each path, the NICs' links, and the faults. */
 import type { PathQualityStatus } from '../../core/reporting/link-status.js';
+import type { NodeStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { pathLookup, type NetworkConnectivity } from './connectivity.js';
+import { summarizeFaults } from './fault-summary.js';
 import { formatLatency, formatLoss, formatPort, formatSpeed } from './link-words.js';
-import { lossCaveat, lossFindings } from './loss-findings.js';
+import { lossCaveat } from './loss-findings.js';
 import { formatTable, visibleWidth } from './table.js';
+import { joinWithAnd } from './words.js';
 import { LINE_WIDTH, wrapWords } from './wrap.js';
 
 const CORNER = 'sender ↓ receiver →';
+
+/** Formats the matrices, followed by one verdict for all of them. */
+export function connectivityText(
+  status: NodeStatus,
+  matrices: readonly NetworkConnectivity[],
+  paint: Colorizer,
+): string[] {
+  return [
+    ...matrices.flatMap((matrix) => [...connectivityMatrixText(matrix, paint), '']),
+    ...connectivityVerdict(status, matrices, paint),
+  ];
+}
 
 export function connectivityMatrixText(matrix: NetworkConnectivity, paint: Colorizer): string[] {
   const pathOf = pathLookup(matrix);
@@ -34,8 +49,7 @@ export function connectivityMatrixText(matrix: NetworkConnectivity, paint: Color
   ].filter((lines) => lines.length > 0);
   return [
     paint.bold(`network ${matrix.net}, ${matrix.routed ? 'routed' : `${matrix.polling} polling`}`),
-    ...sections.flatMap((lines) => (sections.length > 1 ? [...lines, ''] : lines)),
-    ...conclusion(matrix, paint),
+    ...sections.flatMap((lines, i) => (i > 0 ? ['', ...lines] : lines)),
   ];
 }
 
@@ -96,16 +110,23 @@ function linkTable({ nics, links = {}, quality }: NetworkConnectivity, paint: Co
   );
 }
 
-function conclusion(matrix: NetworkConnectivity, paint: Colorizer): string[] {
+/** Names the faults if there are any, because a network that works must not be the last word. */
+function connectivityVerdict(status: NodeStatus, matrices: readonly NetworkConnectivity[], paint: Colorizer): string[] {
   const say = (text: string, color: Colorizer['good']): string[] => wrapWords(text).map(color);
-  const faults = [...new Set([...matrix.suspicions.map(({ text }) => text), ...lossFindings(matrix)])];
-  if (faults.length > 0) return faults.flatMap((text) => say(text, paint.bad));
-  if (matrix.polling === 'light' && !matrix.routed)
+  const faults = summarizeFaults(status, matrices);
+  if (faults.length > 0) return faults.flatMap(({ text }) => say(text, paint.bad));
+  if (matrices.length === 0) return [];
+  if (matrices.some(({ polling, routed }) => polling === 'light' && !routed))
     return say(
       'While no fault is suspected, only one interface per node sends poll frames, so an empty cell does not indicate a fault.',
       paint.dim,
     );
-  const claim = matrix.routed ? 'No measured path is lossy' : 'Every interface can reach every other interface';
-  const caveat = lossCaveat(matrix);
-  return caveat === null ? say(`${claim}.`, paint.good) : say(`${claim}, but ${caveat}.`, paint.warn);
+  const names = joinWithAnd(matrices.map(({ net }) => net));
+  const isRouted = matrices.some(({ routed }) => routed);
+  const claim = `${isRouted ? 'No measured path is lossy' : 'Every interface can reach every other interface'} on ${matrices.length === 1 ? 'network' : 'the networks'} ${names}`;
+  const caveats = matrices.flatMap((matrix) => {
+    const caveat = lossCaveat(matrix);
+    return caveat === null ? [] : `${matrices.length > 1 ? `on ${matrix.net}, ` : ''}${caveat}`;
+  });
+  return caveats.length === 0 ? say(`${claim}.`, paint.good) : say(`${claim}, but ${caveats.join('; ')}.`, paint.warn);
 }

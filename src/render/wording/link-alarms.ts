@@ -65,18 +65,21 @@ export function describeImpairedPath({ net, fault }: AlarmFacts['path-impaired']
 
 function withOutcome(loss: string, outcome: LossOutcome, net: string, env: AlarmPlace): string | AlarmWords {
   if (onlyMonitors(env)) return loss;
+  const hasPackages = env.cluster.packages.length > 0;
+  const unaffected = hasPackages ? '. Clients are not affected' : '';
   const movable = (command: string): AlarmWords =>
     advised(`${loss}. Traffic is still on it`, 'To move it, run', command);
   switch (outcome.kind) {
     case 'moved':
     case 'unused': {
       const where = `${loss}. Traffic ${outcome.kind === 'moved' ? 'has moved to' : 'uses'} ${outcome.active}`;
-      return outcome.isActiveLossy ? `${where}, which loses frames too` : `${where}. Clients are not affected`;
+      return outcome.isActiveLossy ? `${where}, which loses frames too` : `${where}${unaffected}`;
     }
     case 'no-package':
+      if (!hasPackages) return loss;
       return `${loss}. No package runs on ${env.self.name} now. If one has moved away without a drain, its connections were reset`;
     case 'heartbeats-only':
-      return `${loss}. Heartbeats also use the other paths. Clients are not affected`;
+      return `${loss}. Heartbeats also use the other paths${unaffected}`;
     case 'followed':
       return `${loss}. Traffic stays on it, because the loss followed the move from ${nicText(outcome.from)}`;
     case 'can-switch':

@@ -52,7 +52,8 @@ network has no working interface.
 `;
 
 function severityOf({ danger, withoutPackages, isAboutPackage, explains }: AlarmEntry): string {
-  if (danger !== undefined) return withoutPackages ? 'Critical if the cluster has packages.' : 'Always critical.';
+  const isAlwaysCritical = withoutPackages === undefined || withoutPackages.danger !== undefined;
+  if (danger !== undefined) return isAlwaysCritical ? 'Always critical.' : 'Critical if the cluster has packages.';
   if (isAboutPackage) return 'Critical while clients of the package are affected, and otherwise a warning.';
   return explains === undefined
     ? 'Warning.'

@@ -5,7 +5,7 @@ import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render
 import { formatLoss } from '../../../src/render/text/link-words.js';
 import { linksText } from '../../../src/render/text/links-text.js';
 import { faultSentence } from '../../../src/render/text/fault-text.js';
-import { connectivityMatrixText } from '../../../src/render/text/matrix-text.js';
+import { connectivityMatrixText, connectivityText } from '../../../src/render/text/matrix-text.js';
 import { cleanPaths, daemonWithQuality, LOSSY } from './lossy-status.js';
 
 const CLEAN: LinkQualityStatus = { isTesting: false, paths: cleanPaths(), faults: [] };
@@ -39,13 +39,14 @@ test('baton links shows the link, the bond ports and the paths of each interface
                      beta/eth0           0%            0%     0.21 ms  0.03 ms
                      beta/eth1           0%            0%     0.21 ms  0.03 ms
 
-    alpha/eth0 loses 5% of the frames that it sends (switch sw-a, port Gi1/0/7). Check the outbound
-    direction of the interface, its cable and its switch port."
+    On network public, alpha/eth0 loses 5% of the frames that it sends (switch sw-a, port Gi1/0/7).
+    Check the outbound direction of the interface, its cable and its switch port."
   `);
 });
 
 test('the matrix shows loss, round-trip times and switch ports, and not the age of the last frame', () => {
-  expect(connectivityMatrixText(matrixOf(LOSSY), noColors).join('\n')).toMatchInlineSnapshot(`
+  expect(connectivityText(daemonWithQuality(LOSSY).status, [matrixOf(LOSSY)], noColors).join('\n'))
+    .toMatchInlineSnapshot(`
     "network public, full polling
     Loss
     sender ↓ receiver →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
@@ -69,15 +70,20 @@ test('the matrix shows loss, round-trip times and switch ports, and not the age 
     beta/eth0   10 Gbit/s                sw-a    Gi1/0/8
     beta/eth1   10 Gbit/s                sw-b    Gi1/0/8
 
-    alpha/eth0 loses 5% of the frames that it sends (switch sw-a, port Gi1/0/7). Check the outbound
-    direction of the interface, its cable and its switch port."
+    On network public, alpha/eth0 loses 5% of the frames that it sends (switch sw-a, port Gi1/0/7).
+    Check the outbound direction of the interface, its cable and its switch port."
   `);
 });
 
 test.each<[string, Partial<LinkQualityStatus>, RegExp, boolean]>([
-  ['no loss', {}, /Every interface can reach every other interface\.$/, false],
-  ['loss that is not located', { paths: LOSSY.paths }, / {2}5% of the frames from alpha.eth0 .* 2 other paths/, true],
-  ['a running test', { isTesting: true }, /interface, but a frame was lost/, false],
+  ['no loss', {}, /Every interface can reach every other interface on network public\.$/, false],
+  [
+    'loss that is not located',
+    { paths: LOSSY.paths },
+    /On network public, 5% of the frames from alpha.eth0 .* 2 other paths/,
+    true,
+  ],
+  ['a running test', { isTesting: true }, /public, but a frame was lost/, false],
   [
     'congestion',
     { paths: cleanPaths().map((one) => ({ ...one, state: 'congested' })) },
@@ -92,7 +98,7 @@ test.each<[string, Partial<LinkQualityStatus>, RegExp, boolean]>([
   ],
 ])('the conclusion of the matrix reflects %s', (_, quality, conclusion, isFault) => {
   const matrix = matrixOf({ ...CLEAN, ...quality });
-  const text = connectivityMatrixText(matrix, noColors).join(' ');
+  const text = connectivityText(daemonWithQuality(CLEAN).status, [matrix], noColors).join(' ');
   expect(text).toMatch(conclusion);
   expect([hasFault(matrix), text.includes('Every interface')]).toEqual([isFault, !isFault]);
 });
@@ -114,8 +120,8 @@ test.each<[LinkFaultStatus, string]>([
 test('a routed network has a matrix of its measured paths, in which an unmeasured pair is not a fault', () => {
   const daemon = daemonWithQuality({ ...CLEAN, paths: cleanPaths(['alpha/eth0', 'beta/eth0']) });
   Object.assign(daemon.status.nets[0]!, { routed: true, hearing: [] });
-  const text = connectivityMatrixText(connectivityByNetwork(daemon)[0]!, noColors).join('\n');
-  expect(text).toMatch(/routed.*0%.*0\.21 ms.*No measured path is lossy\.$/s);
+  const text = connectivityText(daemon.status, connectivityByNetwork(daemon), noColors).join('\n');
+  expect(text).toMatch(/routed.*0%.*0\.21 ms.*No measured path is lossy on network public\.$/s);
   expect(text).not.toContain('lost');
 });
 
@@ -128,4 +134,10 @@ test('the matrix of a large network fits into 100 columns and has every path', (
 
 test('loss is rounded, but never to zero', () => {
   expect([0, 0.0001, 0.001, 0.052, 0.204, 1].map(formatLoss)).toEqual(['0%', '<0.1%', '0.1%', '5.2%', '20%', '100%']);
+});
+
+test('frames that the kernel dropped are not counted as errors', () => {
+  const daemon = daemonWithQuality(CLEAN);
+  daemon.status.nics[0]!.link = { errors: { rx: 0, tx: 0, rxCrc: 0, rxDropped: 10, txDropped: 2 } };
+  expect(linksText(daemon, noColors).join('\n')).toMatch(/^ {2}errors +none\n {2}dropped +10 incoming, 2 outgoing$/m);
 });

@@ -4,7 +4,7 @@ import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { pathKey } from '../../../render/measured-paths.js';
 import type { NetworkConnectivity } from '../../../render/text/connectivity.js';
-import { faultSentence } from '../../../render/text/fault-text.js';
+import { summarizeFaults } from '../../../render/text/fault-summary.js';
 import { compareNames } from '../wiring.js';
 import { describePathState, PATH_STATES, pathFigure, stateOfPath } from './path-state.js';
 import { statusChip, htmlOpenAttribute, statusIcon } from './widgets.js';
@@ -45,17 +45,15 @@ export function connectivityView(matrices: readonly NetworkConnectivity[], optio
     const fits = options.isProminent === true || nics.length <= MAX_NICS_EXPANDED;
     const isOpen = options.isTestResult === true || (fits && (i === 0 || i === firstFaulty));
     // The browser keeps a matrix open or closed as long as its key stays the same.
-    return markup`<div class="net" data-key="${net}"><details data-key="${String(isOpen)}"${htmlOpenAttribute(isOpen)}><summary><b>${net}</b> ${stateCounts([...localRows(matrix), ...remote])}</summary>${content}</details>${options.isTestResult ? faultList([matrix]) : null}</div>`;
+    return markup`<div class="net" data-key="${net}"><details data-key="${String(isOpen)}"${htmlOpenAttribute(isOpen)}><summary><b>${net}</b> ${stateCounts([...localRows(matrix), ...remote])}</summary>${content}</details></div>`;
   })}`;
 }
 
 /** Lists the located faults in the words of `baton links`. */
-export function faultList(matrices: readonly NetworkConnectivity[]): Markup {
-  const faults = matrices.flatMap(({ quality, links }) =>
-    (quality?.faults ?? []).map((fault) => {
-      const icon = statusIcon(fault.state === 'dead' ? 'bad' : 'warn');
-      return markup`<p class="culprit">${icon}<span>${faultSentence(fault, links)}</span></p>`;
-    }),
+export function faultList(status: NodeStatus, matrices: readonly NetworkConnectivity[]): Markup {
+  const faults = summarizeFaults(status, matrices).map(
+    ({ state, text }) =>
+      markup`<p class="culprit">${statusIcon(state === 'dead' ? 'bad' : 'warn')}<span>${text}</span></p>`,
   );
   const more = faults.length - MAX_FAULTS_SHOWN;
   return markup`${faults.slice(0, MAX_FAULTS_SHOWN)}${more > 0 ? markup`<p class="muted">For ${more} more, run <code>baton links --matrix</code>.</p>` : null}`;

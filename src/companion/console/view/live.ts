@@ -34,7 +34,7 @@ export function liveView(snapshot: ConsoleSnapshot, isSilent: boolean, viewers: 
         .source,
       verdict: (isSilent ? unresponsiveBannerView(snapshot) : healthBannerView(verdict)).source,
       facts: isLinkMonitor(cluster) ? '' : summaryTilesView(snapshot, services).source,
-      drawing: markup`${topologyView(snapshot)}${faultList(snapshot.matrices)}`.source,
+      drawing: markup`${topologyView(snapshot)}${faultList(daemon.status, snapshot.matrices)}`.source,
       nodes: nodesView(snapshot).source,
       packages: packagesView(snapshot, services).source,
       hearing: connectivityView(snapshot.matrices, {

@@ -164,8 +164,12 @@ export const NETWORK_ALARMS = {
     action:
       'Check the uplinks, trunks and VLANs between the nodes, and ping a client from each node. If only a standby reaches the clients, run `baton package move PACKAGE --to NODE`. With a ping target among the clients of this network, baton does that automatically.',
     page: 'docs/configuring/networks.md',
-    text: ({ net, nodes }) =>
-      `Network ${net} is split: ${joinWithAnd(nodes)} each hear other hosts there, but no longer each other. baton cannot tell which side has the clients`,
+    withoutPackages: {
+      danger: 'Hosts on different sides cannot reach each other on this network.',
+      action: 'Check the uplinks, trunks and VLANs between the nodes. To see every path, run `baton links --matrix`.',
+    },
+    text: ({ net, nodes }, { cluster }) =>
+      `Network ${net} is split: ${joinWithAnd(nodes)} each hear other hosts there, but no longer each other${cluster.packages.length > 0 ? '. baton cannot tell which side has the clients' : ''}`,
   },
   'no-way-out': {
     title: 'Default route lost',
@@ -180,7 +184,7 @@ export const NETWORK_ALARMS = {
     rootCause: { route: 1, unreachable: 2 },
     explains: ['route'],
     withoutPackages: {
-      danger: 'Clients in other subnets cannot reach this node.',
+      danger: 'Hosts in other subnets cannot reach this node.',
       action: 'Check `ip route` and the router. If you removed the route on purpose, restart batond.',
     },
     text: ({ family, table, via, isLost }) => {
