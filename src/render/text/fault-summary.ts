@@ -2,7 +2,7 @@
 import { silentNodesOf } from '../../core/health/quality/dead-parts.js';
 import { nodeOf } from '../../core/health/state.js';
 import type { FaultyPathState, LinkFaultStatus, LinkQualityStatus } from '../../core/reporting/link-status.js';
-import type { NodeStatus } from '../../core/status.js';
+import type { NodeStatus, PeerStatus } from '../../core/status.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import { isOwnProblem } from '../diagnosis/path-findings.js';
 import { configuredNics } from '../host-nics.js';
@@ -43,16 +43,18 @@ export function summarizeFaults(
   }
   const members = configuredNics(status).filter(({ net }) => nets.some((it) => it.net === net));
   // The paths of a node that is stopped or was never heard are unknown, so the locator has nothing to explain.
-  const peers = status.peers.filter(({ node }) => members.some((it) => it.node === node));
+  const peers = status.peers.filter(({ node }) => offline.has(node) || members.some((it) => it.node === node));
   const senders = nets.flatMap(({ quality }) => quality?.paths ?? []).map(({ from }) => nodeOf(from));
-  const stopped = peers.filter(({ health }) => health === 'left');
-  const unheard = peers.filter(({ node, health }) => health === 'unheard' && !senders.includes(node));
-  const absences = [
-    ...[...offline].map((node) => `${node} is offline. Check its power, its cables and its batond.`),
-    ...stopped.map(({ node }) => `Nothing is received from ${node}, because its batond is stopped.`),
-    ...unheard.map(({ node }) => `No heartbeat has arrived from ${node} since batond started on this node.`),
-  ];
-  return [...absences.map((text): FaultSummary => ({ state: 'dead', text })), ...found.values()];
+  const absent = peers.filter(
+    ({ node, health }) => offline.has(node) || health === 'left' || (health === 'unheard' && !senders.includes(node)),
+  );
+  return [...absent.map((peer): FaultSummary => ({ state: 'dead', text: absenceText(peer) })), ...found.values()];
+}
+
+function absenceText({ node, health }: PeerStatus): string {
+  if (health === 'left') return `Nothing is received from ${node}, because its batond is stopped.`;
+  if (health === 'unheard') return `No heartbeat has arrived from ${node} since batond started on this node.`;
+  return `${node} is offline. Check its power, its cables and its batond.`;
 }
 
 /** Returns the offline nodes that explain the fault, or none if the fault says more than that they are silent. */
