@@ -118,7 +118,9 @@ test.each<FaultCase>([
   for (const status of statuses) {
     const daemon = daemonOf(status);
     const matrices = connectivityByNetwork(daemon);
-    expect(rowsOf(status)).toEqual(rows.map((row) => (typeof row === 'string' ? row : expect.stringMatching(row))));
+    expect(rowsOf(status)).toEqual(
+      rows.map((row): unknown => (typeof row === 'string' ? row : expect.stringMatching(row))),
+    );
     expect(flat(connectivityText(status, matrices, noColors))).toMatch(verdict);
     const why = networkDetailText(net, status, noColors);
     expect(flat(why.slice(0, why.indexOf('')))).toMatch(verdict);
@@ -127,7 +129,7 @@ test.each<FaultCase>([
     const culprits = faultList(status, matrices).source;
     expect(culprits.match(/class="culprit"/g)).toHaveLength(1);
     const { problems, alarms } = buildStatusDocument(daemon, 0);
-    const advice = [...problems, ...alarms, ...currentConditions(status)].flatMap((it) => Object.values(it));
+    const advice = [...problems, ...alarms, ...currentConditions(status)].flatMap((it): unknown[] => Object.values(it));
     const said = [textOf(status), ...links, culprits, ...advice.filter((it) => typeof it === 'string')];
     expect(textOf(status)).toMatch(/^(WARNING|CRITICAL)/);
     expect(flat(said)).not.toMatch(/client|package|tie-breaker|quorum|Related: alarm/i);

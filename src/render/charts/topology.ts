@@ -134,7 +134,7 @@ function guest(
     ? markup`<path class="box" d="M${x + 10} ${y}H${x + width - 10}L${x + width} ${y + height / 2}L${x + width - 10} ${y + height}H${x + 10}L${x} ${y + height / 2}Z"/>`
     : markup`<rect class="box" x="${x}" y="${y}" width="${width}" height="${height}" rx="${height / 2}"/>`;
   const kind = arbiter && name !== 'arbiter' ? `${name}: arbiter` : name;
-  return markup`<g class="guest ${stateOf(mark)}"><title>${arbiter ? 'arbiter' : 'client'} ${name} ${addresses.join(', ')}${mark ? `: ${mark.text}` : ''}</title>${shape}
+  return markup`<g class="guest ${stateOf(mark)}"><title>${kind} ${addresses.join(', ')}${mark ? `: ${mark.text}` : ''}</title>${shape}
 <text class="name" x="${x + width / 2}" y="${y + 17}" text-anchor="middle">${truncateToWidth(kind, width - 16)}</text><text class="small" x="${x + width / 2}" y="${y + 31}" text-anchor="middle">${truncateToWidth(addresses[0] ?? '', width - 14)}</text></g>`;
 }
 

@@ -3,7 +3,7 @@ import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { isPortFaulty, portsOfNode, type KnownPort } from '../../../render/bond-ports.js';
 import { portReasonSuffix, portStateLabel } from '../../../render/text/bond-words.js';
-import { networkFaultSentence } from '../../../render/text/fault-text.js';
+import { faultSentence } from '../../../render/text/fault-text.js';
 import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 import { statusReportedBy, type ConsoleSnapshot } from '../snapshot.js';
 
@@ -24,7 +24,7 @@ export function faultMarks({ matrices }: ConsoleSnapshot): FaultMark[] {
     (quality?.faults ?? []).flatMap((fault) => {
       const { state = 'lossy', alternatives = [] } = fault;
       const isPossible = alternatives.length > 0;
-      const text = networkFaultSentence(net, fault, links);
+      const text = faultSentence(fault, links);
       return [fault, ...alternatives].map((place) => {
         const label = `${figureOf(fault, place)}${isPossible ? '?' : ''}`;
         return { net, place, state, isPossible, label, text };

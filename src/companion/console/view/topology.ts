@@ -64,7 +64,7 @@ function netLegend({ cluster }: ConsoleSnapshot): Markup {
 
 function nodeNote({ daemon: { status } }: ConsoleSnapshot, node: string): string {
   const held = status.packages.filter((pkg) => pkg.node === node && pkg.state === 'running').map(({ name }) => name);
-  if (held.length === 0) return 'no packages';
+  if (held.length === 0) return status.packages.length === 0 ? '' : 'no packages';
   return `runs ${held.join(', ').length > 16 ? pluralize(held.length, 'package') : held.join(', ')}`;
 }
 
