@@ -6,11 +6,18 @@ import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 
 import type { Alarm, JournalEntry } from '../core/status.js';
 import type { AlarmFacts, DaemonAlarm } from '../core/reporting/alarm.js';
-import { alarmEvent, buildAlarm } from '../core/reporting/journal.js';
+import {
+  alarmClearedEvent,
+  alarmEvent,
+  alarmStatus,
+  buildAlarm,
+  updatedAlarm,
+  type RaisedAlarm,
+} from '../core/reporting/journal.js';
 import { alarmWords } from '../render/alarm/catalog.js';
 
 export class DaemonAlarms {
-  readonly #raised = new Map<DaemonAlarm, Alarm>();
+  readonly #raised = new Map<DaemonAlarm, RaisedAlarm>();
   readonly #logEvent: (entry: JournalEntry) => void;
 
   /** `logEvent` writes an entry to the event log and the daemon's log. */
@@ -22,7 +29,7 @@ export class DaemonAlarms {
   raise<Code extends DaemonAlarm>(what: Code, facts: AlarmFacts[Code]): void {
     const known = this.#raised.get(what);
     const alarm = buildAlarm(what, known?.since ?? monotonicMs(), facts, alarmWords(what, facts));
-    this.#raised.set(what, alarm);
+    this.#raised.set(what, updatedAlarm(known, alarm));
     if (known === undefined) this.#logEvent(alarmEvent('alarm-raised', alarm.since, alarm));
   }
 
@@ -30,8 +37,7 @@ export class DaemonAlarms {
     const known = this.#raised.get(what);
     if (known === undefined) return;
     this.#raised.delete(what);
-    const now = monotonicMs();
-    this.#logEvent(alarmEvent('alarm-cleared', now, known, { forMs: now - known.since }));
+    this.#logEvent(alarmClearedEvent(monotonicMs(), known));
   }
 
   /** Returns a function that raises the alarm with an error, or clears it if given null. */
@@ -47,6 +53,6 @@ export class DaemonAlarms {
 
   /** Returns these alarms together with the state machine's (`others`), with the oldest first. */
   mergedWith(others: readonly Alarm[]): Alarm[] {
-    return [...others, ...this.#raised.values()].sort((a, b) => a.since - b.since);
+    return [...others, ...Array.from(this.#raised.values(), alarmStatus)].sort((a, b) => a.since - b.since);
   }
 }

@@ -11,7 +11,10 @@ test.each<[QuorumWait, string]>([
     { code: 'ping-target', voters: ['beta'], hasTargets: false },
     'waiting until beta either comes online or is known to be offline',
   ],
-  [{ code: 'ping-target', voters: [], hasTargets: true }, 'waiting until a ping target answers'],
+  [
+    { code: 'ping-target', voters: [], hasTargets: true },
+    'waiting until its startup delay has ended and a ping target answers',
+  ],
   [{ code: 'voters', voters: ['beta', 'gamma', '@arbiter'] }, 'waiting for beta, gamma and the arbiter'],
   [{ code: 'start-wait', voters: ['beta', '@arbiter'], seconds: 9 }, 'waiting up to 9 s for beta to come online'],
 ])('the wait %j is described as "%s"', (wait, text) => {

@@ -2,6 +2,7 @@
  * Simulates the life cycle of batond: the state machine and its driver can be started, killed, frozen and stopped. The
  * run directory survives restarts of the daemon.
  */
+import type { PathTableStatus } from '../../../src/core/reporting/link-status.js';
 import type { Action, ConfigFileAction, KernelNetworkChange } from '../../../src/core/action.js';
 import { computeConfigChange } from '../../../src/config/change.js';
 import type { Cluster } from '../../../src/config/cluster.js';
@@ -393,6 +394,10 @@ export class Daemon {
 
   status(): NodeStatus | null {
     return this.#run && this.awake ? this.#run.node.status(this.#run.driver.now()) : null;
+  }
+
+  pathTable(): PathTableStatus | null {
+    return this.#run && this.awake ? this.#run.node.pathTable(this.#run.driver.now()) : null;
   }
 
   briefStatus(): BriefStatus | null {

@@ -25,6 +25,7 @@ import { describeLink } from './link-details/readings.js';
 import { configuredNicNames } from './interfaces/nic-index.js';
 import { packetRates } from './interfaces/packet-rate.js';
 import { linkQualityStatus } from './quality/quality.js';
+import { withoutStartingPeers } from './quality/starting-peers.js';
 import { buildPathTable, describeTable } from './quality/table.js';
 import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
 import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
@@ -75,12 +76,14 @@ export function peerStatuses(env: NodeEnvironment, state: HealthState, now: Ms):
   return Object.values(state.peers).map((peer) => peerStatus({ env, state, now }, peer));
 }
 
-export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms): PathTableStatus {
-  const nets = Object.values(state.nets);
-  return {
-    now,
-    nets: nets.map((net) => ({ name: net.name, quality: describeTable(buildPathTable({ env, state, now }, net)) })),
-  };
+/** Returns the paths that the link history records. `isNewRevision` means that the configuration is on probation. */
+export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms, isNewRevision: boolean): PathTableStatus {
+  const context = { env, state, now };
+  const nets = Object.values(state.nets).map((net) => ({
+    name: net.name,
+    quality: describeTable(withoutStartingPeers(context, buildPathTable(context, net), isNewRevision)),
+  }));
+  return { now, nets };
 }
 
 /**

@@ -13,9 +13,14 @@ import type { JournalEvent } from '../event-catalog.js';
 /** The number of recent decisions to keep, which is enough for `baton why`. */
 const DECISIONS_KEPT = 100;
 
+/** An active alarm. `raisedAs` has the words with which it was raised, once it has been updated. */
+export interface RaisedAlarm extends Alarm {
+  raisedAs?: Pick<AlarmWords, 'text' | 'statement'>;
+}
+
 /** The part of a stage's step context that is needed to log events and alarms. */
 interface Context {
-  state: { alarms: Record<string, Alarm>; decisions: DecisionExplanation[] };
+  state: { alarms: Record<string, RaisedAlarm>; decisions: DecisionExplanation[] };
   now: Ms;
   out: Action[];
 }
@@ -63,7 +68,7 @@ export function raiseAlarm<Code extends AlarmName>(
   const known = state.alarms[key];
   // The words are fixed here, because they can name things that are gone from the configuration when the alarm ends.
   const alarm = buildAlarm(what, known?.since ?? now, facts, env.wording.alarm(what, facts, env));
-  state.alarms[key] = alarm;
+  state.alarms[key] = updatedAlarm(known, alarm);
   if (known === undefined) logEvent(context, alarmEvent('alarm-raised', now, alarm, evidence));
 }
 
@@ -73,10 +78,29 @@ export function clearAlarm(context: Context, key: string, evidence?: object): vo
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
   if (known === undefined) return;
   delete state.alarms[key];
-  logEvent(
-    context,
-    alarmEvent('alarm-cleared', now, known, { ...evidence, text: known.text, forMs: now - known.since }),
-  );
+  logEvent(context, alarmClearedEvent(now, known, evidence));
+}
+
+/** Returns the alarm to store in place of `known`. */
+export function updatedAlarm(known: RaisedAlarm | undefined, alarm: Alarm): RaisedAlarm {
+  if (known === undefined) return alarm;
+  const { text, statement } = known.raisedAs ?? known;
+  return text === alarm.text ? alarm : { ...alarm, raisedAs: { text, ...(statement && { statement }) } };
+}
+
+export function alarmStatus({ raisedAs: _raisedAs, ...alarm }: RaisedAlarm): Alarm {
+  return alarm;
+}
+
+/**
+ * Returns the event that logs the end of an alarm. It repeats the words with which the alarm was raised, because the latest
+ * ones may describe the instant in which the fault was half repaired.
+ */
+export function alarmClearedEvent(now: Ms, alarm: RaisedAlarm, evidence?: object): ReturnType<typeof alarmEvent> {
+  const { what, about, since } = alarm;
+  const { text, statement } = alarm.raisedAs ?? alarm;
+  const raised = { what, about, since, text, ...(statement && { statement }) };
+  return alarmEvent('alarm-cleared', now, raised, { ...evidence, text, forMs: now - since });
 }
 
 const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'program']);

@@ -66,6 +66,8 @@ export interface PeerLookupAndMessaging {
   mayShare: (pkg: Package) => boolean;
   /** Returns whether `mayShare` can be true for any package. */
   mayShareAny: () => boolean;
+  /** Returns whether the peer in a pair without a quorum has neither reported its state nor been lost. */
+  isPeerUnknown?: () => boolean;
   /** Returns how isolated this node is, if it serves without a ping target (rule O11). */
   isolation?: () => { degree: number; contestedAt?: Ms } | undefined;
   /** Returns whether the peer's kernel may be answering for the virtual IPs without a lease (rule O7). */

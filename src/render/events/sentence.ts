@@ -111,8 +111,13 @@ const INTERFACES = {
 } satisfies Sentences;
 
 const ADDRESSES = {
-  announced: ({ address, nic, because }) =>
-    `Announced ${address} on ${nic} by ${address.includes(':') ? 'neighbor advertisement' : 'gratuitous ARP'}${because}`,
+  announced: ({ address, nic, because, fact }) => {
+    const method = address.includes(':') ? 'neighbor advertisement' : 'gratuitous ARP';
+    const why = fact('isPrecaution')
+      ? ' as a precaution, because the other node had not reported its state yet'
+      : because;
+    return `Announced ${address} on ${nic} by ${method}${why}`;
+  },
   'announce-confirmed': ({ name, node }) =>
     `Another node confirmed that the virtual IPs of package ${name} now lead to ${node}`,
   'connections-reset': ({ name, cause, fact }) => {
@@ -314,7 +319,8 @@ const PACKAGES = {
 
 const REPORTS = {
   'alarm-raised': ({ cause, fact }) => `Alarm: ${fact('text') || cause}`,
-  'alarm-cleared': ({ cause, fact }) => `Alarm resolved${optional('. It was: ', fact('text') || cause)}`,
+  'alarm-cleared': ({ cause, fact }) =>
+    `Alarm resolved${optional('. It was: ', fact('statement') || fact('text') || cause)}`,
   operator: ({ cause, net, from, to, fact }) => {
     if (cause === 'link-switch')
       return `An operator asked to move the addresses of network ${net} from ${from} to ${to}`;

@@ -27,7 +27,10 @@ export function quorumWaitWords({ code, voters, seconds, hasTargets, command }: 
     case 'state-directory':
       return waiting('for the state directory to become writable');
     case 'ping-target':
-      if (voters.length === 0) return waiting(hasTargets ? 'until a ping target answers' : 'for its network');
+      if (voters.length === 0)
+        return waiting(
+          `until its startup delay has ended and ${hasTargets ? 'a ping target answers' : 'its network works'}`,
+        );
       return waiting(
         `until ${hasTargets ? 'a ping target answers and ' : ''}${names} either comes online or is known to be offline`,
       );

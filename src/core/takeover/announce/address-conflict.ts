@@ -159,13 +159,18 @@ export function reannounceAfterSplitBrain(context: TakeoverContext): void {
   const running = env.cluster.packages.filter(({ name }) => env.jobs[name]?.state === 'running');
   const shared = running.filter((pkg) => peers.mayShare(pkg));
   state.floating.shared = shared.map(({ name }) => name);
+  if (shared.length > 0 && !peers.isPeerUnknown?.()) delete state.floating.isSharedOnlyInDoubt;
+  else if (shared.length > 0 && before.length === 0) state.floating.isSharedOnlyInDoubt = true;
+  const reason = {
+    cause: 'rival',
+    ...(state.floating.isSharedOnlyInDoubt && { isPrecaution: true as const }),
+  } as const;
   const mustReclaim = advanceReclaim(context);
   for (const pkg of running) {
     if (shared.includes(pkg) ? !mustReclaim : !before.includes(pkg.name)) continue;
     for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, pkg.name)) {
       const nic = activeNicForNet(context, net);
-      if (nic !== null)
-        startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'rival' });
+      if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, ...reason });
     }
   }
 }

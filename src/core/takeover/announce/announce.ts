@@ -50,6 +50,8 @@ export interface Announcement {
   address: string;
   /** The cause code of the move, for the event log. */
   cause: Cause;
+  /** Set if the cause is `rival`, but nothing suggests that another node has answered. It is only for the event log. */
+  isPrecaution?: true;
 }
 
 export type AnnounceDropReason = 'announcement-not-ours' | 'announcement-nic-missing' | 'announcement-superseded';
@@ -81,10 +83,12 @@ export function announceOnce(state: AnnouncerState, now: Ms, what: Announcement)
   if (!(burstKey(what.net, what.address) in state.bursts)) begin(state, now, what, 1);
 }
 
-function begin(state: AnnouncerState, now: Ms, { net, nic, address, cause }: Announcement, rounds: number): void {
+function begin(state: AnnouncerState, now: Ms, announcement: Announcement, rounds: number): void {
+  const { net, nic, address, cause, isPrecaution } = announcement;
   const order = orderOf(state.bursts);
   const key = burstKey(net, address);
   state.bursts[key] = { net, nic, address, cause, rounds, round: 0, form: 0, dueAt: now, order: state.order++ };
+  if (isPrecaution) state.bursts[key].isPrecaution = true;
   order.add(state.bursts[key]);
 }
 
@@ -251,9 +255,10 @@ function countSent(env: NodeEnvironment, state: AnnouncerState, net: string, now
 }
 
 function logAnnouncement(burst: AnnouncementBurst, mac: string, now: Ms, out: Action[]): void {
-  const { net, nic, address, cause } = burst;
+  const { net, nic, address, cause, isPrecaution } = burst;
+  const evidence = { mac, rounds: PAUSES.length, ...(isPrecaution && { isPrecaution }) };
   out.push({
     kind: 'journal',
-    entry: { at: now, event: 'announced', net, nic, address, cause, evidence: { mac, rounds: PAUSES.length } },
+    entry: { at: now, event: 'announced', net, nic, address, cause, evidence },
   });
 }

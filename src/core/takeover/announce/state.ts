@@ -10,6 +10,7 @@ export interface AnnouncementBurst {
   address: string;
   /** The cause code of the move, for the event log. */
   cause: Cause;
+  isPrecaution?: true;
   round: number;
   /**
    * The number of frames already sent in this round. An ARP announcement is sent twice per round, as a request and as a

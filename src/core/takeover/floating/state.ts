@@ -162,6 +162,8 @@ export interface FloatingAddressesState {
   conflictsDueAt?: Ms;
   /** The packages that run on this node and that another node may have been serving at the same time (split brain). */
   shared: string[];
+  /** Set while the only reason for `shared` has been that the peer has not reported its state yet, as during a join. */
+  isSharedOnlyInDoubt?: true;
   /** The latest end of an isolation that has been handled, and when its announcements are due (rule O11). */
   reclaim?: { contestedAt: Ms; announceAt: Ms | null };
   /** The MAC addresses that each node has reported for its NICs. */

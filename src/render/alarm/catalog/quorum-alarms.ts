@@ -21,7 +21,12 @@ export const QUORUM_ALARMS = {
     page: 'docs/configuring/quorum.md',
     isOutage: true,
     explains: ['quorum'],
-    text: (wait) => quorumWaitWords(wait, 'the cluster has no quorum: this node is '),
+    // A cluster with `quorum: none` has no quorum that it could lack.
+    text: (wait, { cluster }) =>
+      quorumWaitWords(
+        wait,
+        cluster.quorum === 'none' ? 'this node cannot serve yet: it is ' : 'the cluster has no quorum: this node is ',
+      ),
   },
   dual: {
     title: 'Split brain',
