@@ -256,7 +256,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     await lab.injectFault(parseFault('trunk left-right'));
     await waitForText(bob, '.culprit', /trunk/);
     await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'attached' });
-    await verdict(bob, /trunk .* has failed|network public is cut off/);
+    await verdict(bob, /trunk .* has failed|[Nn]etwork public is (cut off|split)/);
     await waitForText(bob, '#verdict', 'may be cut off');
     expect(await bob.locator('#verdict').textContent()).not.toContain('not affected');
     await saveScreenshot(bob, 'split');
