@@ -32,6 +32,8 @@ export const KERNEL_PARALLEL = [
   'test/cli/cutover/routes-kernel.test.ts',
   'test/cli/doctor/firewall-kernel.test.ts',
   'test/cli/doctor/peer-probe-kernel.test.ts',
+  'test/cli/monitoring-plugin-kernel.test.ts',
+  'test/cli/rollback-kernel.test.ts',
   'test/cli/setup/commands-kernel.test.ts',
   'test/cli/setup/gateway-kernel.test.ts',
   'test/cli/setup/host-advice-kernel.test.ts',

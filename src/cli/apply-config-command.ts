@@ -7,10 +7,10 @@ import type { Control } from '../client/control.js';
 import type { ConfigFileCommand } from '../client/protocol.js';
 import type { ClusterFile } from '../config/parse.js';
 import { BatonCommand, CommandFailure } from './command.js';
-import { confirmHarm } from './confirmation.js';
+import type { ConfirmationFlags } from './confirmation.js';
 import { sendOperatorRequest, throwIfRefused } from './operator-request.js';
 import { colorizerFor } from '../render/text/colors.js';
-import { changePlanText } from './output/plan-text.js';
+import { changePlanText, isPlanEmpty } from './output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from './plan.js';
 import { ProgressLine } from './progress-line.js';
 import { SimulationProgress } from './simulation-progress.js';
@@ -34,7 +34,7 @@ export const applyConfigFlags = {
   }),
 };
 
-interface ApplyFlags {
+interface ApplyFlags extends ConfirmationFlags {
   'run-dir': string;
   'state-dir': string;
   'dry-run'?: boolean;
@@ -49,9 +49,8 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     return false;
   }
 
-  protected asksAboutLosses(_flags: ApplyFlags): boolean {
-    return false;
-  }
+  /** Warns of what the change takes away, and may ask. Throws `CommandFailure` if the user cancels. */
+  protected abstract confirmLosses(plan: ConfigChangePlan, flags: ApplyFlags): Promise<void>;
 
   protected async awaitOutcome(revision: number, flags: ApplyFlags): Promise<ApplyResult['state']> {
     // Revision 1 is the cluster's initial configuration, so it is final at once, without a probation period in which it
@@ -76,7 +75,9 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     const plan = await planConfigChange(control, name, file, options, (text) => progress.show(text)).finally(() =>
       progress.end(),
     );
-    for (const line of [...changePlanText(plan, colorizerFor(process.stdout)), '']) this.log(line);
+    // Only the result shows whether a file without a listed change is identical.
+    if (flags['dry-run'] || !isPlanEmpty(plan))
+      for (const line of [...changePlanText(plan, colorizerFor(process.stdout)), '']) this.log(line);
     const problems = whyConfigPlanIsBlocked(plan, flags.force);
     if (plan.cold.length > 0 && !flags.cold)
       problems.push(`changing ${plan.cold.join(', ')} restarts batond on all nodes. To allow that, add --cold`);
@@ -96,7 +97,7 @@ export abstract class ApplyConfigCommand extends BatonCommand {
     confirmMs?: number,
   ): Promise<{ revision: number; plan: ConfigChangePlan }> {
     const plan = await this.plan(control, flags, chosen);
-    if (this.asksAboutLosses(flags)) await confirmHarm(plan.losses ?? [], flags);
+    await this.confirmLosses(plan, flags);
     for (const move of plan.moves) {
       const { text } = await sendOperatorRequest(control, undefined, {
         ask: 'package-move',
@@ -121,9 +122,11 @@ export abstract class ApplyConfigCommand extends BatonCommand {
   }
 }
 
-export function applyResultText(revision: number, state: ApplyResult['state']): string {
+export function applyResultText({ revision, state, plan }: ApplyResult): string {
   switch (state) {
     case 'settled':
+      if (plan !== undefined && isPlanEmpty(plan) && plan.revision === revision)
+        return `Nothing to apply: configuration revision ${revision} is active.`;
       return `Configuration revision ${revision} is active.`;
     case 'committed':
       return `Configuration revision ${revision} is committed. To see whether it passes its probation period, run: baton status`;

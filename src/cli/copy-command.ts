@@ -122,7 +122,10 @@ export function selectTasks(
   const folder = path?.replace(/\/+$/, '');
   const tasks = all.filter((task) => task.package === name);
   const packages = all.map((task) => task.package);
-  requireKnown('package with copy jobs on this node', name, packages);
+  if (tasks.length === 0) {
+    const others = packages.length === 0 ? '' : `. These packages have one: ${[...new Set(packages)].join(', ')}`;
+    throw new CommandFailure(`${name} has no copy job on this node${others}`, EXIT.usage);
+  }
   const includedBy = ({ job, isPart }: CopyTask): string[] =>
     isPart ? job.include.map((it) => `${job.path}/${it}`) : [job.path];
   const paths = tasks.flatMap((task) => [task.job.path, ...includedBy(task)]);

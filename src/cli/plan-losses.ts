@@ -27,6 +27,7 @@ export function describeLosses(
   const [before, after] = [active.cluster, next.cluster];
   return [
     ...lostServices(status, after),
+    ...describeLostRedundancy(status, before, after),
     isOutdated && `The file undoes revision ${number}${by === undefined ? '' : `, which was applied from ${by}`}.`,
     missing !== undefined && `The file may undo revision ${missing.number}, which this node lacks.`,
     before.quorum !== 'none' && after.quorum === 'none' && 'The file removes the quorum, which prevents split brain.',
@@ -34,13 +35,42 @@ export function describeLosses(
   ].filter((text) => text !== false);
 }
 
-/** An address is lost if no package has it any more, or if its package has no node in service. */
-function lostServices({ packages, node: self, peers, halted }: NodeStatus, next: Cluster): string[] {
+export function removedNodes(before: Cluster, after: Cluster): string[] {
+  return before.nodes.map(({ name }) => name).filter((node) => !after.nodes.some(({ name }) => name === node));
+}
+
+/** Returns a sentence for each node that leaves the cluster, and for each package that loses its last standby. */
+export function describeLostRedundancy(status: NodeStatus, before: Cluster, after: Cluster): string[] {
+  const inService = nodesInService(status);
+  // A node that is new to the cluster is about to come online.
+  const isUsable = (node: string): boolean =>
+    inService.includes(node) || !before.nodes.some(({ name }) => name === node);
+  const unprotected = after.packages.filter(({ name, nodes }) => {
+    const earlier = before.packages.find((pkg) => pkg.name === name)?.nodes ?? [];
+    if (nodes.length === 1) return earlier.length > 1;
+    return nodes.filter(isUsable).length === 1 && earlier.filter(isUsable).length > 1;
+  });
+  return [
+    ...removedNodes(before, after).map((node) => `Node ${node} will be removed from the cluster.`),
+    ...unprotected.map(
+      ({ name, nodes }) => `Package ${name} will have no standby${nodes.length > 1 ? ' in service' : ''}.`,
+    ),
+  ];
+}
+
+function nodesInService({ node: self, peers, halted }: NodeStatus): string[] {
   const online = [self, ...peers.flatMap(({ node, health }) => (health === 'alive' ? node : []))];
+  return online.filter((node) => !halted.includes(node));
+}
+
+/** An address is lost if no package has it any more, or if its package has no node in service. */
+function lostServices(status: NodeStatus, next: Cluster): string[] {
+  const { packages } = status;
+  const inService = nodesInService(status);
   const served = packages.filter(({ state }) => state === 'running');
   const runnable = next.packages.filter(
     ({ name, nodes, enabled }) =>
-      nodes.some((node) => online.includes(node) && !halted.includes(node)) &&
+      nodes.some((node) => inService.includes(node)) &&
       (served.some((it) => it.name === name) || (enabled && !packages.some((it) => it.name === name && it.isStopped))),
   );
   const kept = new Set([

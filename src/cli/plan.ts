@@ -21,7 +21,7 @@ import type { NodeStatus } from '../core/status.js';
 import { CommandFailure, EXIT } from './command.js';
 import type { RevisionLogEntry } from '../core/configured/revision-record.js';
 import { earlierRevisions, RevisionHistory } from './history.js';
-import { describeLosses } from './plan-losses.js';
+import { describeLosses, describeLostRedundancy, removedNodes } from './plan-losses.js';
 import { checkPackageCount } from '../config/rules/size-limits.js';
 import { shellWord } from '../config/shell-quote.js';
 import { resolvePathOption } from '../host/default-paths.js';
@@ -67,6 +67,10 @@ export interface ConfigChangePlan {
   brokenChecks?: string[];
   /** Sentences about what the file takes away, such as a served address or a newer revision. Absent if there are none. */
   losses?: string[];
+  /** Those of `losses` that are about a removed node, or about a package's last standby. Absent if there are none. */
+  lostRedundancy?: string[];
+  /** The nodes that only the active configuration lists. Absent if there are none. */
+  leaving?: string[];
   /** The nodes that can run a package. It is present only if the file gives a link monitor its first packages. */
   firstPackageNodes?: string[];
 }
@@ -131,6 +135,8 @@ export async function planConfigChange(
   const brokenChecks = findBrokenChecks(next.cluster, verdicts);
   const earlier = await loadRevisions(stateDir, (all) => earlierRevisions(all).slice(-EARLIER_REVISIONS_MAX));
   const losses = describeLosses(daemon, { active: base, next, earlier }, resolve(name) === resolve(running.path));
+  const lostRedundancy = describeLostRedundancy(status, base.cluster, next.cluster);
+  const leaving = removedNodes(base.cluster, next.cluster);
   const packageNodes = [...new Set(next.cluster.packages.flatMap(({ nodes }) => nodes))];
   const plan: ConfigChangePlan = {
     file: name,
@@ -159,6 +165,8 @@ export async function planConfigChange(
     ...(isIncomplete && { isIncomplete }),
     ...(brokenChecks.length > 0 && { brokenChecks }),
     ...(losses.length > 0 && { losses }),
+    ...(lostRedundancy.length > 0 && { lostRedundancy }),
+    ...(leaving.length > 0 && { leaving }),
     ...(base.cluster.packages.length === 0 && packageNodes.length > 0 && { firstPackageNodes: packageNodes }),
   };
   // The simulator assumes that health checks pass.

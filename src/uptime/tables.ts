@@ -31,7 +31,9 @@ export const formatReportDuration = (ms: Ms): string => (ms < 10_000 ? `${Math.r
 function uptimeText({ uptime, outages, unknown }: PackageReport): string {
   if (uptime === null) return 'unknown';
   const share = uptime === 1 ? '100 %' : `${(Math.floor(uptime * 1e6) / 1e4).toFixed(4)} %`;
-  const bound = outages.some((it) => it.bound === 'at-least') ? '≤ ' : '';
+  const has = (kind: Outage['bound']): boolean => outages.some((it) => it.bound === kind);
+  // With both kinds of bound, the true uptime may be higher or lower.
+  const bound = has('at-least') && !has('at-most') ? '≤ ' : '';
   return `${bound}${share}${unknown.some(isGap) ? ' of known time' : ''}`;
 }
 

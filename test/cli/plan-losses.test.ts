@@ -35,7 +35,20 @@ test.each([
   {
     why: 'only a halted node is left',
     change: web([100, 101], { ...AUTOMATIC, nodes: ['beta'] }),
-    loses: [/\.100, .*\.101/],
+    loses: [/\.100, .*\.101/, /web will have no standby/],
+  },
+  {
+    why: 'a node is removed',
+    change: { ...web([100, 101], { ...AUTOMATIC, nodes: ['alpha'] }), nodes: { alpha: node(1) } },
+    loses: [/beta will be removed/, /web will have no standby/],
+  },
+  {
+    why: 'a new node replaces the standby',
+    change: {
+      ...web([100, 101], { ...AUTOMATIC, nodes: ['alpha', 'gamma'] }),
+      nodes: { alpha: node(1), gamma: node(3) },
+    },
+    loses: [/beta will be removed/],
   },
   { why: 'an edited old copy', change: { ...web([100, 101]), timing: 'calm' }, loses: [/undoes revision 2/] },
   {

@@ -42,7 +42,7 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
       await cutOver(pair, master, '', master);
       for (const node of pair.nodes) expect(await node.runAsync(UNITS)).toBe('inactive disabled active enabled');
       expect(await master.runAsync('nft list set inet baton floating4')).toContain('10.77.0.100');
-      expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');
+      expect(await cutOver(pair, master, '', master)).toContain('there is nothing to take over');
       expect((await backup.tryAsync('baton cutover --back')).text).toContain(`on ${master.name} first`);
 
       for (const node of pair.nodes) expect(await node.runAsync(STATES)).toBe('');
@@ -83,7 +83,7 @@ test.skipIf(!asRoot || !hasSystemd || !hasServers)(
       expect(await node.runAsync(UNITS)).toBe('active enabled active enabled');
       expect(await node.runAsync('pgrep -ax keepalived')).toContain('--check');
     }
-    expect(await cutOver(pair, master, '', master)).toContain('has already been cut over');
+    expect(await cutOver(pair, master, '', master)).toContain('there is nothing to take over');
 
     for (const node of [master, backup]) await cutOver(pair, node, '--back', master);
     for (const node of pair.nodes) {

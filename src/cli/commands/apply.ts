@@ -5,7 +5,7 @@ import { parseClusterFile, type ClusterFile } from '../../config/parse.js';
 import { noHealthyStandbyWarnings } from '../../render/diagnosis/standby-findings.js';
 import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
 import { EXIT, CommandFailure } from '../command.js';
-import { yesFlag } from '../confirmation.js';
+import { confirmHarm, yesFlag } from '../confirmation.js';
 import { RevisionHistory } from '../history.js';
 import { throwIfRefused } from '../operator-request.js';
 import type { ConfigChangePlan } from '../plan.js';
@@ -24,7 +24,7 @@ export default class Apply extends ApplyConfigCommand {
   static override description = [
     'Every online node checks the file first, and nothing changes if any of them rejects it. Virtual IPs that stay in their package are not interrupted. The new configuration gets a revision number and starts a probation period: if the cluster is not healthy within 10 seconds, it rolls back automatically.',
     'The nodes also try the new health checks. The file is refused if a changed check fails on every node while the old one passes. With --reload or --no-rehearsal, that is only a warning.',
-    'In a terminal, the command asks before it takes a served address down, undoes a newer revision, or removes the quorum or the last receiver of notifications. With --revision or --reload, it never asks.',
+    'In a terminal, the command asks before it takes a served address down, undoes a newer revision, or removes a node, the last standby of a package, the quorum or the last receiver of notifications. With --revision or --reload, it never asks.',
     'Each node then overwrites its own configuration file, unless that file has local edits. A node that is offline receives the revision when it returns. To preview the change, use "baton plan".',
   ].join('\n\n');
   // The usage line that oclif generates has empty alternatives, because the exclusive flags overlap.
@@ -94,11 +94,12 @@ export default class Apply extends ApplyConfigCommand {
     });
     const state = await this.awaitOutcome(revision, flags);
     if (flags.reload && state === 'settled') await this.save(flags['run-dir']);
-    this.log(applyResultText(revision, state));
+    const result = { revision, state, ...(plan && { plan }) };
+    this.log(applyResultText(result));
     // Only a cluster that runs the new file can tell what it would survive.
     const warnings = state === 'settled' ? await this.standbyWarnings(flags['run-dir']) : [];
     for (const text of warnings.filter((it) => !warnedBefore.includes(it))) this.log(`Warning: ${text}.`);
-    return { revision, state, ...(plan && { plan }) };
+    return result;
   }
 
   /** Returns nothing if the daemon does not answer, which is no reason to fail the command. */
@@ -115,8 +116,9 @@ export default class Apply extends ApplyConfigCommand {
   }
 
   /** Going back to a revision is meant to undo something, and a reload has no operator. */
-  protected override asksAboutLosses({ revision, reload }: ApplyFlags): boolean {
-    return revision === undefined && !reload;
+  protected confirmLosses({ losses = [], lostRedundancy = [] }: ConfigChangePlan, flags: ApplyFlags): Promise<void> {
+    if (flags.revision === undefined && !flags.reload) return confirmHarm(losses, flags);
+    return confirmHarm(lostRedundancy, { yes: true });
   }
 
   private async restartWithOwnFile(named: string | undefined, flags: ApplyFlags): Promise<{ file: string }> {

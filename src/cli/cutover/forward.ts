@@ -265,7 +265,7 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
       ? 'Start keepalived with --check now, because nothing else checks the real servers of IPVS. '
       : '';
   return {
-    summary: steps.length === 0 ? `${self.name} has already been cut over to baton.` : role,
+    summary: steps.length === 0 ? `keepalived is not running on ${self.name}, so there is nothing to take over.` : role,
     steps,
     recover,
     next:

@@ -31,6 +31,12 @@ export function changePlanText(plan: ConfigChangePlan, paint: Colorizer): string
   ];
 }
 
+/** Returns whether the plan lists no change, and nothing that an operator should know. */
+export function isPlanEmpty({ changes, differing, away, nodes, losses }: ConfigChangePlan): boolean {
+  const hasFindings = Object.values(nodes).some(({ problems, warnings }) => problems.length + warnings.length > 0);
+  return changes.length === 0 && away.length === 0 && !hasFindings && differing === undefined && losses === undefined;
+}
+
 function capped(lines: string[]): string[] {
   return lines.length <= MAX_LINES_SHOWN
     ? lines
@@ -56,7 +62,7 @@ function valueLines(head: string, value: unknown): string[] {
   return [head, ...block.map((line) => `      ${line}`)];
 }
 
-function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer): string[] {
+function nodesText({ nodes, away, joining, leaving = [] }: ConfigChangePlan, paint: Colorizer): string[] {
   const rows = Object.entries(nodes)
     .sort(([a], [b]) => a.localeCompare(b))
     .flatMap(([node, { problems, warnings }]) => {
@@ -64,8 +70,10 @@ function nodesText({ nodes, away, joining }: ConfigChangePlan, paint: Colorizer)
         ...problems.map((text) => paint.bad(text)),
         ...warnings.map((text) => `${paint.warn('warning')} ${text}`),
       ];
-      return (messages.length === 0 ? [paint.good('ready')] : messages).map((text, i) => [i === 0 ? node : '', text]);
+      if (messages.length === 0 && !leaving.includes(node)) messages.push(paint.good('ready'));
+      return messages.map((text, i) => [i === 0 ? node : '', text]);
     });
+  for (const node of leaving) rows.push([node, paint.warn('is removed from the cluster')]);
   for (const node of away) rows.push([node, paint.warn('offline: it will receive the configuration when it returns')]);
   for (const node of joining)
     rows.push([node, `new: after applying, run "baton join ${hostname()}" on ${node} and start batond there`]);

@@ -51,8 +51,9 @@ export function describeOtherEdits(node: RemoteNode, { changes }: ConfigChangePl
 export async function applyOnNode(node: RemoteNode, log: (line: string) => void): Promise<void> {
   log(`Applying the configuration on ${node.host} ...`);
   try {
-    const output = (await node.shell.run(batonCommandLine(node, 'apply', '--no-rehearsal'))).toString();
-    log(`${node.host}: ${output.trim().split('\n').at(-1)}`);
+    // The output may warn of a node that is about to start.
+    await node.shell.run(batonCommandLine(node, 'apply', '--no-rehearsal'));
+    log('The new configuration is active.');
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     throw new CommandFailure(`${error.message}\nFix the problem and run this command again.`);

@@ -79,7 +79,7 @@ async function assertMayJoin(join: ServingJoin, plan: ConfigChangePlan | null, i
   if (otherEdits !== null) throw new CommandFailure(otherEdits);
   assertNothingIsOverwritten(join);
   if (isNew) {
-    await assertNoEarlierCluster(self);
+    await assertNoEarlierCluster(self, remote.host);
     const use = await findLocalUse(virtualIpsOn(cluster, self.name));
     if (use !== null) throw new CommandFailure(`${use}\nRemove it from this host's network configuration, and retry.`);
   }

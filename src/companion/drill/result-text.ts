@@ -11,7 +11,7 @@ const COLUMNS: TableColumn[] = [
 export function formatDrillResult({ ok, text, legs, withinMs }: DrillResult, paint: Colorizer): string[] {
   const rows = legs.map(({ from, to, steps, outageMs }) => [
     `${from} → ${to}`,
-    ...steps.map(({ ms, share }) => `${ms.toFixed(1)} ms (${Math.round(share * 100)}%)`),
+    ...steps.map(({ ms }) => `${ms.toFixed(1)} ms`),
     (outageMs > withinMs ? paint.bad : paint.good)(`${outageMs.toFixed(1)} ms`),
   ]);
   const programs = legs

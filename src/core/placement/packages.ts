@@ -62,7 +62,7 @@ export interface PackageStageStatus {
   roles: NodeStatus['roles'];
   avoided: Avoidance[];
   halted: string[];
-  ordered?: Pick<NodeStatus, 'locks' | 'maintenance'>;
+  ordered?: Pick<NodeStatus, 'locks' | 'maintenance' | 'removed'>;
   alarms: Alarm[];
   decisions: DecisionExplanation[];
   dropped: Record<string, number>;
@@ -234,9 +234,11 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   const halted = names.filter(
     (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
   );
+  const removed = names.filter((name) => orders.removedNodes.includes(name));
   const ordered = {
     ...(orders.locks && { locks: lockStatuses(context, orders) }),
     ...(orders.kept && { maintenance: true }),
+    ...(removed.length > 0 && { removed }),
   };
   return {
     packages: withObstacles(env.cluster, snapshot, buildPackageStatuses(context, snapshot)),

@@ -5,7 +5,9 @@
 import { effectWithoutPackages } from '../alarm/describe.js';
 import { fixSentence } from '../alarm/fix.js';
 import { DOCTOR_HINT } from '../alarm/entry.js';
-import { servicesSummary } from '../alarm/service-state.js';
+import { catalogEntry } from '../alarm/catalog.js';
+import { servicesSummary, type ServiceState } from '../alarm/service-state.js';
+import { abbreviateList } from '../text/words.js';
 import type { NodeStatus } from '../../core/status.js';
 import { alarmFindings } from './alarm-findings.js';
 import { clusterFindings } from './cluster-findings.js';
@@ -19,6 +21,8 @@ import { standbyFindings } from './standby-findings.js';
 
 export interface Problem extends Finding {
   effect: string;
+  /** Set if `effect` says that there is none. */
+  hasNoEffect?: true;
   /** The findings that belong to the same cause. They have no advice of their own, which could contradict the fix. */
   related: Finding[];
 }
@@ -40,11 +44,14 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     ...deadPathFindings(status),
   ];
   const summary = servicesSummary(services) || effectWithoutPackages(status);
+  const unaffected = findings.some(mayHarmClients) ? null : describeServers(services);
   const groups = [...groupByCause(findings)].sort(([a], [b]) => rank(a) - rank(b));
   const problems = groups.map(([cause, related]): Problem => ({
     ...cause,
     severity: related.some(({ severity }) => severity === 'critical') ? 'critical' : cause.severity,
-    effect: cause.effect ?? summary,
+    ...(cause.effect === undefined && unaffected !== null
+      ? { effect: `None at present. ${unaffected}`, hasNoEffect: true }
+      : { effect: cause.effect ?? summary }),
     related: related.map((it) => ({
       ...it,
       text: it.statement ?? it.text.replace(/\.?$/, '.'),
@@ -53,6 +60,20 @@ export function diagnose(status: NodeStatus, peerReports: readonly NodeStatus[] 
     })),
   }));
   return problems.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+}
+
+/** A package can count as up while its link loses some of the clients' frames. */
+function mayHarmClients({ severity, mayAffectClients, alarm }: Finding): boolean {
+  const isAboutQuality = alarm !== undefined && catalogEntry(alarm.code).isAboutQuality === true;
+  return severity === 'critical' || mayAffectClients === true || isAboutQuality;
+}
+
+/** Returns which node serves which packages, or null unless there are packages and all of them are up. */
+function describeServers(services: readonly ServiceState[]): string | null {
+  if (services.length === 0 || services.some(({ state }) => state !== 'up')) return null;
+  const nodes = [...new Set(services.map(({ node }) => node))];
+  const namesOn = (node: string | null): string[] => services.filter((it) => it.node === node).map(({ name }) => name);
+  return nodes.map((node) => `${node} serves ${abbreviateList(namesOn(node))}.`).join(' ');
 }
 
 /** Returns every fact that the problem stands for, each key once. A fact keeps its key when it moves to another problem. */

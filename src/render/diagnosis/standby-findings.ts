@@ -49,8 +49,13 @@ function followsFromOrder(status: NodeStatus, { code }: Reason): boolean {
 function advise(status: NodeStatus, { name, enabled, ready, barred }: PackageStatus): Advice {
   if (!enabled) return { fix: fixByRequests(status, [{ ask: 'package-enable', package: name }]) };
   const blockers = ready?.blockers ?? [];
-  const { node } = blockers.find((it) => it.code === 'node-halted' || it.code === 'node-removed') ?? {};
+  const { node } = blockers.find((it) => it.code === 'node-halted') ?? {};
   if (node) return { fix: fixByRequests(status, [{ ask: 'node-run', node }], `When ${node} is ready for service`) };
+  const { node: removed } = blockers.find((it) => it.code === 'node-removed') ?? {};
+  if (removed)
+    return {
+      action: `To finish, delete ${removed} from the configuration file, and run \`baton apply\`. To keep it instead, run \`baton node run ${removed}\`.`,
+    };
   const reset = { ask: 'package-reset-failed', package: name } as const;
   if (barred || blockers.some(({ code }) => code === 'failover-limit' || code === 'was-unreachable'))
     return { fix: fixByRequests(status, [reset], 'When you have fixed the cause of the failures') };

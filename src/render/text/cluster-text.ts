@@ -134,6 +134,7 @@ function votersText({ voters, previousVoters, hasVote }: MembershipStatus, paint
 
 /** Formats the state of a node for a table. */
 export function nodeStateText(status: NodeStatus, name: string, paint: Colorizer): string {
+  if (status.removed?.includes(name)) return paint.warn('removed');
   const isUnheard = status.peers.some(({ node, health }) => node === name && health === 'unheard');
   return isUnheard ? paint.warn('unknown') : paintState(nodeStates(status)[name] ?? 'lost', paint);
 }

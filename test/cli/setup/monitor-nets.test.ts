@@ -49,5 +49,5 @@ test.each([
   { hosts: 9, notes: [/more than the 8 that baton supports/, /timing: calm/] },
 ])('host number $hosts gets the notes $notes', ({ hosts, notes }) => {
   const [first, ...others] = Array.from({ length: hosts }, (_, i) => surveyOf(`10.77.0.${i + 1}`));
-  expect(monitorOf(first!, ...others).notes).toEqual(notes.map((it) => expect.stringMatching(it)));
+  expect(monitorOf(first!, ...others).notes).toEqual(notes.map((it): unknown => expect.stringMatching(it)));
 });

@@ -34,7 +34,8 @@ export function computeHealthBanner(
   const mayAffectClients = problems.flatMap((it) => [it, ...it.related]).some((it) => it.mayAffectClients);
   const isHarmless =
     isServed && !mayAffectClients && first.severity === 'warning' && first.packages === undefined && !isAboutQuality;
-  const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${first.effect || servicesSummary(services)}`;
+  const effect = first.hasNoEffect || first.effect === '' ? servicesSummary(services) : first.effect;
+  const summary = `${isHarmless ? 'Clients are not affected. ' : ''}${effect}`;
   return { tone: colorForSeverity(first.severity), text: first.title, summary, problems };
 }
 

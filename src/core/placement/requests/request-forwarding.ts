@@ -130,8 +130,7 @@ function currentPlacements(
 /** Returns the reason why any coordinator would refuse the request, or null if there is none. */
 function refusal(context: PlacementStageContext, request: ClusterRequest): Refusal | null {
   const { env, state } = context;
-  if (env.cluster.packages.length === 0)
-    return { code: 'not-configured', refused: 'this command needs packages, and the configuration file defines none' };
+  if (env.cluster.packages.length === 0) return { code: 'not-configured', refused: whyMonitorRefuses(env, request) };
   if (state.asked.length >= PENDING_REQUESTS_MAX)
     return { code: 'busy', refused: 'too many requests are waiting for an answer. Try again in a moment' };
   const older = nodesTooOldFor(context, request);
@@ -143,6 +142,21 @@ function refusal(context: PlacementStageContext, request: ClusterRequest): Refus
     };
   const unknown = unknownNameInRequest(env.cluster, request);
   return unknown === null ? null : { code: 'unknown-name', refused: unknown };
+}
+
+function whyMonitorRefuses({ cluster }: PlacementStageContext['env'], request: ClusterRequest): string {
+  if (request.ask !== 'node-remove' && request.ask !== 'node-halt' && request.ask !== 'node-run')
+    return 'this command needs packages, and the configuration file defines none';
+  const unknown = unknownNameInRequest(cluster, request);
+  if (unknown !== null) return unknown;
+  switch (request.ask) {
+    case 'node-remove':
+      return `a link monitor has no votes to remove. Delete ${request.node} from the configuration file, and run: baton apply`;
+    case 'node-halt':
+      return `a link monitor has nothing to move. To stop watching from ${request.node}, run there: systemctl stop batond`;
+    case 'node-run':
+      return `a link monitor takes no host out of service. If ${request.node} is offline, run there: systemctl start batond`;
+  }
 }
 
 function upgradeFirstText(nodes: readonly string[]): string {

@@ -2,6 +2,7 @@
  * Handles the inputs about this node's programs, which come from the process supervisor (keeper), the watchdog,
  * operators and the programs themselves.
  */
+import { findPackage } from '../../base/lookup.js';
 import type { Input } from '../../input.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { logEvent } from '../alarms.js';
@@ -73,7 +74,9 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
     return answer({
       ok: false,
       code: 'unknown-name',
-      text: `package ${request.package} does not exist or has no programs`,
+      text: findPackage(context.env.cluster, request.package)
+        ? `package ${request.package} has no programs on ${context.env.self.name}`
+        : `there is no package named ${request.package}`,
     });
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
   if (context.env.cluster.packages.length === 0) return;
