@@ -11,7 +11,7 @@ import { findMissingRoutes } from './client-routes.js';
 import { expectEarlierRoutes, MAIN_TABLE, routeKey, storeDefaultRoutes } from './earlier-routes.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { isTargetAnswering } from '../targets/contact.js';
-import type { HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
+import type { DefaultRouteState, HealthContext, HealthContextWithoutActions, HealthState } from '../state.js';
 
 /**
  * The delay before the alarm, by which time an interface failover has finished and the routes lost with a link are
@@ -76,11 +76,30 @@ export function hasLostDefaultRoute({ waysOut }: HealthState, family: 4 | 6): bo
   return waysOut[MAIN_TABLE_KEYS[family]]?.hasFailed === true;
 }
 
+/** Returns whether the loss of the main table's default route is to be reported. */
+export function isDefaultRouteLossReported(state: HealthState, family: 4 | 6): boolean {
+  return hasLostDefaultRoute(state, family) && !isOnOtherNic(state, state.waysOut[MAIN_TABLE_KEYS[family]]!);
+}
+
+/**
+ * The carrier poll can find a renamed primary NIC missing before the first observation of the host shows that the route is
+ * on the NIC's new name. The route then counts as lost, although it works.
+ */
+function isOnOtherNic(
+  { otherDefaultRoutes = [] }: HealthState,
+  { family, isFromEarlierRun }: DefaultRouteState,
+): boolean {
+  return isFromEarlierRun === true && otherDefaultRoutes.includes(family);
+}
+
 function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {
   const { state, now } = context;
   const known = state.waysOut[key]!;
-  if (routes.length > 0) known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
-  if (routes.length > 0) known.nics = routes.map(({ nic }) => nic);
+  if (routes.length > 0) {
+    known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
+    known.nics = routes.map(({ nic }) => nic);
+    if (known.isFromEarlierRun) delete known.isFromEarlierRun;
+  }
   if (routes.some(({ isOfPackage }) => !isOfPackage)) delete known.isOfPackage;
   const isLost = routes.length === 0;
   const mayWork = isLost ? known.isOfPackage : !routes.every((route) => isGatewaySilent(context, route));
@@ -92,6 +111,7 @@ function review(context: HealthContext, key: string, routes: readonly DefaultRou
   }
   if (now - known.since < ALARM_AFTER_MS) return;
   known.hasFailed = true;
+  if (isOnOtherNic(state, known)) return clearAlarm(context, about);
   const { family, table, via } = known;
   raiseAlarm(context, about, 'no-way-out', {
     address: via[0],

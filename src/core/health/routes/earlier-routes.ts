@@ -28,6 +28,7 @@ export function expectEarlierRoutes({ state }: HealthContextWithoutActions): voi
       via,
       nics: [primary.nic],
       since: null,
+      isFromEarlierRun: true,
     };
   }
 }

@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { newPingTargetTracker } from '../../../../src/core/health/targets/target-path.js';
 import type { Action } from '../../../../src/core/action.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
-import { updateDefaultRouteAlarms } from '../../../../src/core/health/routes/default-route.js';
+import {
+  isDefaultRouteLossReported,
+  updateDefaultRouteAlarms,
+} from '../../../../src/core/health/routes/default-route.js';
 import { type Ms, type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
 
@@ -56,6 +59,28 @@ describe('default route monitoring', () => {
     pass(1000);
     remove(({ destination }) => destination.endsWith('/0'));
     expect(pass(10_000)).toEqual([expect.stringContaining('IPv6')]);
+  });
+
+  it.each([
+    { why: 'is on the renamed primary', others: [4 as const], alarms: 0 },
+    { why: 'is on no interface', others: [], alarms: 1 },
+  ])('a route from before the boot that $why raises $alarms alarms', ({ others, alarms }) => {
+    const { state, pass, remove } = node();
+    remove(({ destination }) => destination.endsWith('/0'));
+    state.storedDefaultRoutes = [{ family: 4, net: state.nics['eth0']!.net, via: ['10.77.0.254'] }];
+    state.nics['eth0']!.link = 'missing';
+    pass(1000);
+    state.otherDefaultRoutes = others;
+    expect(pass(10_000)).toHaveLength(alarms);
+    expect(isDefaultRouteLossReported(state, 4)).toBe(alarms > 0);
+  });
+
+  it("a route on another program's interface does not replace one that this daemon has seen", () => {
+    const { state, pass, remove } = node();
+    pass(1000);
+    remove(({ destination }) => destination === '0.0.0.0/0');
+    state.otherDefaultRoutes = [4];
+    expect(pass(10_000)).toHaveLength(1);
   });
 
   it('no alarm is raised for a default route that never existed', () => {
