@@ -96,6 +96,8 @@ const TO_TEST = {
   'qemu-aarch64': 'qemu-user',
   'qemu-system-x86_64': 'qemu-system-x86',
   socat: 'socat',
+  nrpe: 'nagios-nrpe-server',
+  '/usr/lib/nagios/plugins/check_nrpe': 'nagios-nrpe-plugin',
   spin: 'spin',
   'musl-gcc': 'musl-tools',
   rpmbuild: 'rpm',

@@ -9,6 +9,7 @@ import { resolvePathOption } from '../host/default-paths.js';
 import { versionLine } from '../config/version.js';
 import { exitWhenStdoutCloses } from './interruption.js';
 import { colorizerFor } from '../render/text/colors.js';
+import { checkAsPlugin, failedCheck, formatPluginResult, type PluginResult } from './monitoring-plugin.js';
 import { helpText } from './output/help-text.js';
 import { repeatPathFlags } from './output/path-flags.js';
 import { buildStatusDocument } from '../render/status-document.js';
@@ -26,7 +27,24 @@ export async function tryFastPath(args: readonly string[]): Promise<boolean> {
     print([versionLine()]);
     return true;
   }
-  return command === 'status' && printStatus(rest);
+  if (command !== 'status') return false;
+  if (!rest.some((arg) => /^--nagios\b/.test(arg)) || rest.includes('--help')) return printStatus(rest);
+  const { lines, exitCode } = formatPluginResult(await runPlugin(rest), repeatPathFlags(rest));
+  print(lines);
+  process.exitCode = exitCode;
+  return true;
+}
+
+/** A plugin's usage errors cannot be left to oclif, whose exit code 2 would mean CRITICAL. */
+async function runPlugin(args: readonly string[]): Promise<PluginResult> {
+  const path = { type: 'string' } as const;
+  const options = { nagios: { type: 'boolean' }, 'run-dir': path, 'state-dir': path, config: path } as const;
+  try {
+    const { values } = parseArgs({ args: [...args], options, strict: true });
+    return await checkAsPlugin(resolvePathOption('run-dir', values['run-dir']));
+  } catch {
+    return failedCheck('UNKNOWN', 'usage: baton status --nagios [--run-dir DIRECTORY]');
+  }
 }
 
 /** Returns whether the arguments ask for help without naming a command. oclif would list the commands alphabetically. */

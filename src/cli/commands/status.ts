@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { NotRunning } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
+import { checkAsPlugin, formatPluginResult } from '../monitoring-plugin.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { checkText } from '../output/problem-text.js';
@@ -35,11 +36,22 @@ export default class Status extends BatonCommand {
       description: `List the problems in full, on standard error instead of standard output, and exit with code ${EXIT.degraded} if there is any (${EXIT.noQuorum} if this node has no quorum)`,
       default: false,
     }),
+    nagios: Flags.boolean({
+      description:
+        'Act as a plugin for Nagios, Icinga or NRPE: print the verdict and performance data, and exit with code 0 (OK), 1 (WARNING), 2 (CRITICAL, also if batond is dead or hung) or 3 (UNKNOWN)',
+      exclusive: ['watch', 'verbose', 'check', 'json'],
+    }),
   };
 
-  async run(): Promise<StatusDocument> {
+  async run(): Promise<StatusDocument | undefined> {
     const { flags } = await this.parse(Status);
     const runDir = flags['run-dir'];
+    if (flags.nagios) {
+      const { lines, exitCode } = formatPluginResult(await checkAsPlugin(runDir), this.withPathFlags);
+      this.logFile(lines.join('\n'));
+      process.exitCode = exitCode;
+      return undefined;
+    }
     const paint = colorizerFor(process.stdout);
     if (flags.watch && !this.jsonEnabled())
       await watchScreen(async () => {
@@ -50,13 +62,13 @@ export default class Status extends BatonCommand {
       throw error instanceof NotRunning ? await withGateAdvice(error, flags.config, flags['state-dir']) : error;
     });
     const options = { ...terminalSize(), isVerbose: flags.verbose, omitsProblems: flags.check };
-    for (const line of statusText(daemon, paint, options)) this.log(line);
     if (flags.check) {
       const problems = diagnose(daemon.status);
       for (const line of checkText(problems)) this.logToStderr(line);
       if (problems.length > 0)
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
     }
+    for (const line of statusText(daemon, paint, options)) this.log(line);
     return buildStatusDocument(daemon, Date.now());
   }
 }

@@ -14,7 +14,7 @@ import { LABEL_WIDTH } from './problem-text.js';
 
 /** Says what is served and by whom, whether clients are answered, and which standby is ready. A monitor counts its paths. */
 export function verdictText(status: NodeStatus, paint: Colorizer, width = Infinity): string[] {
-  const { isHealthy, text } = status.packages.length > 0 ? servicesVerdict(status) : pathsVerdict(status);
+  const { isHealthy, text } = verdictWithoutProblems(status);
   const label = isHealthy ? paint.good('HEALTHY'.padEnd(LABEL_WIDTH)) : paint.warn('NOTICE'.padEnd(LABEL_WIDTH));
   const details = [clientsText(status), [...standbyNodesText(status), ...standbyNicsText(status)].join(' ')];
   return [
@@ -27,6 +27,10 @@ export function verdictText(status: NodeStatus, paint: Colorizer, width = Infini
 interface Verdict {
   isHealthy: boolean;
   text: string;
+}
+
+export function verdictWithoutProblems(status: NodeStatus): Verdict {
+  return status.packages.length > 0 ? servicesVerdict(status) : pathsVerdict(status);
 }
 
 function servicesVerdict(status: NodeStatus): Verdict {
