@@ -269,8 +269,9 @@ packages:
     #   node where the packages that depend on it can also run.
     dependsOn: [store]
     # excludes: Packages that must not run on the same node as this package. If a package keeps another one down through
-    #   `dependsOn` or `excludes`, baton moves it to a different node when possible, unless its `failover` setting or an
-    #   operator's move keeps it in place.
+    #   `dependsOn` or `excludes`, baton moves it to a different node when possible, unless its `failover` setting keeps
+    #   it in place. An operator's move also keeps a dependency in place, but not a package that `excludes` another. See
+    #   docs/configuring/failover.md.
     excludes: [batch]
     # drill: Schedules failover drills, which move the package to a standby node and back. See docs/operating/drills.md.
     #   Default: no drills.
