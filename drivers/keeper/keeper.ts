@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
+import { isOcfExitReason } from '../../src/core/placement/ocf.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/configured/secret.js';
 import { commandFor } from '../../src/core/placement/programs.js';
@@ -260,14 +261,12 @@ export class KeeperClient {
     if (refusal) run.outcome ??= refusal;
     if (said !== undefined) {
       if (takeUnitFact(record, said)) return;
-      run.lastLine = redactSecrets(
-        said,
-        [...secretValues(record.ocf ?? {}), ...(record.secrets ?? [])],
-        record.saidLast,
-      );
+      const text = redactSecrets(said, [...secretValues(record.ocf ?? {}), ...(record.secrets ?? [])], record.saidLast);
+      const keepsExitReason = run.kind === 'ocf' && isOcfExitReason(run.lastLine) && !isOcfExitReason(text);
+      if (!keepsExitReason) run.lastLine = text;
       record.saidLast = `${record.saidLast ?? ''}${said}`.slice(-SECRET_LENGTH_MAX);
       // A monitor prints the same output every few seconds, so only its last line is logged, and only if it fails.
-      if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, run.lastLine);
+      if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, text);
     } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken'))
       this.#reportChange(record, report);
     else applyKeeperReport(record, report);

@@ -291,6 +291,7 @@ export interface ProgramRun {
   isGone: boolean;
   /** Whether a process has survived SIGKILL and hangs in the kernel. This is reported only for runs with `awaitsStuck`. */
   isStuck?: true;
+  /** The last line of the output or, if an OCF agent has given one, its exit reason. */
   lastLine?: string;
   /** For the monitor of a systemd unit, the latest period in which the unit was not active. Only the uptime log uses it. */
   inactive?: { since: Ms; until?: Ms };

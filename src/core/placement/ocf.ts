@@ -26,6 +26,16 @@ export const OCF_EXIT_CODE_TEXTS: Readonly<Record<number, string>> = {
   191: 'degraded while promoted',
 };
 
+/** An agent begins a line with this to say why it has failed. Its last line is often only a remark of its cleanup. */
+const EXIT_REASON_PREFIX = 'ocf-exit-reason:';
+
+export const isOcfExitReason = (line = ''): boolean => line.startsWith(EXIT_REASON_PREFIX);
+
+/** Returns the last reason that an agent's output gives, or the whole output if it gives none. */
+export function preferOcfExitReason(output: string): string {
+  return output.split('\n').findLast(isOcfExitReason)?.slice(EXIT_REASON_PREFIX.length) ?? output;
+}
+
 /**
  * Returns the environment variables for an OCF agent, or none for other programs. `depth` is the check level of a
  * recurring monitor. Agents treat a monitor without an interval as a probe, which must not fail merely because a

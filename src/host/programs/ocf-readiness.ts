@@ -7,10 +7,12 @@ import { unknownNameMessage } from '../../config/problem.js';
 import { isPathWithin } from '../../config/rules/copy-rules.js';
 import { dataDirectoriesOf } from '../../config/rules/storage-order.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
-import { ocfEnvironment } from '../../core/placement/ocf.js';
+import { ocfEnvironment, preferOcfExitReason } from '../../core/placement/ocf.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { secretValues } from '../../core/configured/secret.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
+import { namesAbsentAddress } from './absent-address.js';
+import { checkAgentParameters } from './agent-parameters.js';
 import { checkAgentSettings } from './agent-settings.js';
 import { checkOcfAgentCompatibility } from './ocf-compatibility.js';
 import type { ProgramFinding } from './program-finding.js';
@@ -40,7 +42,7 @@ const TIMED_ACTIONS = [
 ] as const;
 
 export async function checkOcfResource(pkg: Package, program: PackageProgram): Promise<ProgramFinding[]> {
-  const settings = checkAgentSettings(program);
+  const settings = [...checkAgentSettings(program), ...checkAgentParameters(pkg, program)];
   // An agent would only repeat a known error, without saying how to correct it.
   const mayValidate = settings.every(({ severity }) => severity !== 'error') && !lacksItsData(pkg, program);
   const found = [...settings, ...(await collectFindings(pkg, program, { mayValidate }))];
@@ -107,14 +109,15 @@ async function collectFindings(
     CHECK_THE_HOST,
   );
   if (outcome.how === 'exited' && outcome.code === 0) return warnings;
-  const text = `the agent's validate-all action ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
-  if (programsInStartOrder(pkg)[0] === program) return [...warnings, finding('error', text)];
+  const text = `the agent's validate-all action ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(preferOcfExitReason(output))}`;
+  if (programsInStartOrder(pkg)[0] === program && !namesAbsentAddress(pkg, program, output))
+    return [...warnings, finding('error', text)];
   return [
     ...warnings,
     finding(
       'warning',
       text,
-      `you can ignore this if package ${pkg.name} is not running on this node and the agent needs a resource that the package starts first, such as a mount`,
+      `you can ignore this if package ${pkg.name} is not running on this node and the agent needs a resource that the package starts first, such as a mount or a virtual IP`,
     ),
   ];
 }

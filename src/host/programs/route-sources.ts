@@ -26,7 +26,7 @@ function isVirtualIp({ packages }: Cluster, address: string): boolean {
   );
 }
 
-function isOnThisHost(address: string): boolean {
+export function isOnThisHost(address: string): boolean {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return all.some((it) => parseAddress(it.address)?.address === address);
 }

@@ -3,7 +3,7 @@ import type { CheckTarget } from '../../config/cluster.js';
 import type { CheckEndpoint } from '../../config/model/check-endpoint.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
-import { OCF_EXIT_CODE_TEXTS } from '../../core/placement/ocf.js';
+import { OCF_EXIT_CODE_TEXTS, preferOcfExitReason } from '../../core/placement/ocf.js';
 import { redactUrlQuery } from '../../core/configured/secret.js';
 
 /** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
@@ -86,5 +86,5 @@ export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: o
   const command = does === 'look' ? 'monitor' : does === 'halt' ? 'stop' : does;
   const what = kind === 'service' ? name : `the ${command} command of ${name}`;
   const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
-  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
+  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(kind === 'ocf' ? preferOcfExitReason(output) : output)}`;
 }

@@ -10,3 +10,9 @@ test.each([
   const run = { name: 'web', kind: 'exec', does, outcome: { how: 'exited', code: 1 } } as ProgramRun;
   expect(describeRunEnd(run)).toBe(`the ${key} command of web exited with code 1`);
 });
+
+test("an agent's failure is described by its own exit code and reason", () => {
+  const outcome = { how: 'exited', code: 6 };
+  const run = { name: 'web', kind: 'ocf', does: 'start', outcome, lastLine: 'ocf-exit-reason:no disk' } as ProgramRun;
+  expect(describeRunEnd(run)).toBe('the start command of web exited with code 6 (misconfigured): no disk');
+});

@@ -211,6 +211,12 @@ describe('a command run by the keeper', () => {
     expect([lastLine, said]).toEqual(['ali ***', ['ali ***']]);
   });
 
+  test("an OCF agent's exit reason outlasts its later lines, which are still logged", async () => {
+    const id = run('echo ocf-exit-reason:no disk; echo cleaning up', { run: { ...newRun('halt'), kind: 'ocf' } });
+    const { lastLine } = await waitForRun(id);
+    expect([lastLine, said.at(-1)]).toEqual(['ocf-exit-reason:no disk', 'cleaning up']);
+  });
+
   test.each([300, 318, 319])(
     'a secret that begins at byte %i of a long output line is masked on both sides of the line split',
     async (at) => {

@@ -53,7 +53,7 @@ export const OUTAGES: Outage[] = [
     title: 'a failure has disabled the package',
     web: WITH_PROGRAM,
     steps: [...failingStarts(1), 'beta: package move web'],
-    cause: /exited with code 1.*disabled the package/,
+    cause: /forbids a retry, so baton disabled the package/,
     command: 'baton package reset-failed web',
     condition: /fixed the program/,
     repair: healed(failingStarts(1)),
