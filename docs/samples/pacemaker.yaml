@@ -1,5 +1,5 @@
 # This file is the equivalent of a Pacemaker setup with a resource group, constraints and a clone.
-# See docs/reference/equivalents.md.
+# See docs/deploying/pacemaker.md.
 # Not tested: PHP-FPM, nginx, the stats service and the name server. This file has run only in the simulator.
 cluster: shop
 key: /etc/baton/cluster.key
@@ -16,7 +16,7 @@ packages:
     exclusive: false
     resources:
       - { address: 10.77.0.100, net: public }
-      - systemd: { unit: php-fpm.service, every: 5s, restarts: 2 }
+      - systemd: { unit: php-fpm.service, restarts: 2 }
       - systemd: nginx.service
   # dependsOn replaces colocation and order constraints: stats runs on the same node as web, and starts after web.
   stats:

@@ -1,6 +1,6 @@
 /**
- * Checks that the configuration files in docs/reference/equivalents.md and docs/configuring/storage.md behave as
- * those pages describe.
+ * Checks that the configuration files in docs/reference/equivalents.md, docs/deploying/pacemaker.md and
+ * docs/configuring/storage.md behave as those pages describe.
  */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
