@@ -20,6 +20,7 @@ test('the default selection runs each release file once, except the repeats on e
   expect(programs.map(({ name }) => name)).toEqual([
     'seeds/1',
     'histories',
+    'debian-12/monitor',
     'debian-12/life-cycle',
     'debian-12/hardened',
     'soak',

@@ -67,7 +67,14 @@ const ALL_PLANTED_BUGS = 'node-24/all-planted-bugs';
 /** The vitest steps that need `--all`. The guests only repeat other tests on an emulated processor. */
 const OPTIONAL_TESTS = [ALL_RELEASES, ALL_PLANTED_BUGS, 'vm/drain-matrix-kernel', 'vm/arm64-kernel', 'vm/gate-kernel'];
 /** The other steps that run by default. */
-const DEFAULT_PROGRAMS = ['seeds/1', 'histories', 'debian-12/life-cycle', 'debian-12/hardened', 'soak'];
+const DEFAULT_PROGRAMS = [
+  'seeds/1',
+  'histories',
+  'debian-12/life-cycle',
+  'debian-12/hardened',
+  'debian-12/monitor',
+  'soak',
+];
 
 /** The packages contain the manual. */
 const PACKAGED_FILES: StepInputs = { manual: true, testFiles: [] };

@@ -11,6 +11,7 @@ import { isHostPrefix, subnetCidr } from '../../config/values/address.js';
 import { hasStandby } from '../../core/takeover/host/involvement.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
+import { joinWithAnd } from '../../render/text/words.js';
 import { newClusterName } from '../setup/cluster-name.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { readStatus } from '../cutover/context.js';
@@ -280,6 +281,12 @@ export default class Init extends GenerateConfigCommand {
     const { instruction, lines, notes, result } = extendMonitor(text, fresh.text, self);
     this.assertValid({ text: result, notes });
     await assertChecksAreLocal(parseCluster(result), self.name);
+    const offline =
+      (await readStatus(self))?.peers.flatMap(({ node, health }) => (health === 'alive' ? [] : node)) ?? [];
+    if (offline.length > 0 && present.nodes.length > 2)
+      notes.push(
+        `warning: the package first starts when all nodes are online, so start or remove ${joinWithAnd(offline)}`,
+      );
     const last = [...notes, 'Nothing was changed. After the edit, run: baton apply'];
     if (this.jsonEnabled()) throw new CommandFailure([instruction, lines, ...last].join('\n'));
     this.logToStderr(instruction);
