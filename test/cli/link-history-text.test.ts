@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { linkHistoryText, lossEpisodeText } from '../../src/cli/output/link-history-text.js';
+import { fittedSpanMs, linkHistoryText } from '../../src/cli/output/link-history-text.js';
 import { DAY_MS, HOUR_MS, MINUTE_MS, type LinkHistoryPoint } from '../../src/client/link-history.js';
 import { noColors } from '../../src/render/text/colors.js';
 
@@ -36,17 +36,15 @@ test('a coarse point has a mark in each period that it covers', () => {
   expect(row).toMatch(/ \.{18}___\.{3}$/);
 });
 
-// Each digit is the loss of one minute, in tenths.
-test.each([
-  ['0000', null],
-  ['0011', 'has lost 10% of its frames since 1970-01-01 00:02 UTC.'],
-  ['0303000', 'lost 20% of its frames between 1970-01-01 00:01 and 1970-01-01 00:04 UTC.'],
-  ['0500000000001', 'lost 50% of its frames between 1970-01-01 00:01 and 1970-01-01 00:02 UTC.'],
-])('the worst episode of the losses %s', (losses, expected) => {
-  const points = [...losses].map((digit, i) => {
-    const lossRatio = Number(digit) / 10;
-    return { at: (i + 1) * MINUTE_MS, spanMs: MINUTE_MS, lossRatio, peakLossRatio: lossRatio };
-  });
-  const text = lossEpisodeText({ ...PATH, points }, losses.length * MINUTE_MS);
-  expect(text).toBe(expected && `alpha/eth0 → beta/eth0 ${expected}`);
+test('the bar of a young history begins with its first period', () => {
+  const young = { until: 0, spanMs: DAY_MS, stepMs: HOUR_MS, paths: [{ ...PATH, points: [hour(0, 0)] }] };
+  expect(fittedSpanMs(young)).toBe(2 * HOUR_MS);
+  expect(fittedSpanMs({ ...young, paths: [{ ...PATH, points: [hour(13, 0), hour(0, 0)] }] })).toBeNull();
+  const stepMs = 2 * MINUTE_MS;
+  const points = [2, 0].map((ago) => ({ ...hour(0, 0), at: -ago * stepMs, spanMs: stepMs }));
+  const fitted = { until: 0, spanMs: 24 * stepMs, stepMs, paths: [{ ...PATH, points }] };
+  expect(fittedSpanMs(fitted)).toBeNull();
+  const [titles, row] = linkHistoryText(fitted, noColors, true);
+  expect(titles).toMatch(/ last 6 min$/);
+  expect(row).toMatch(/ _\._$/);
 });

@@ -14,7 +14,10 @@ import { linksText } from '../../render/text/links-text.js';
 import { connectivityText } from '../../render/text/matrix-text.js';
 import { parseSinceFlag } from '../since-flag.js';
 import { watchScreen } from '../watch.js';
-import { linkHistoryText, lossEpisodeText, worstPathsFirst } from '../output/link-history-text.js';
+import { fittedSpanMs, linkHistoryText } from '../output/link-history-text.js';
+import { locatePastFaults, pastFaultText } from '../output/past-faults.js';
+import { pathKey } from '../../render/measured-paths.js';
+import { pluralize } from '../../render/text/words.js';
 import { nicsToJson, type NicJson } from '../../render/status-document.js';
 import { colorizerFor, type Colorizer } from '../../render/text/colors.js';
 
@@ -34,8 +37,10 @@ function linksToJson(daemon: DaemonStatus): LinksJson {
   return { node, nics: nicsToJson(daemon, Date.now()), paths, quality };
 }
 
-/** The history tells when the loss began on this many paths. */
-const EPISODES_SHOWN = 4;
+/** The history names this many of the worst faults. */
+const FAULTS_SHOWN = 6;
+/** The period of the points from which past faults are located. */
+const LOCATING_STEP_MS = 10_000;
 
 /** Throws `CommandFailure` if the history cannot reach back to that time. */
 function historySpanMs(since: string): number {
@@ -68,17 +73,41 @@ async function matrixView(control: Control, cluster: Cluster | null, paint: Colo
   };
 }
 
-async function historyLines(control: Control, history: LinkHistory, paint: Colorizer): Promise<string[]> {
-  const lines = linkHistoryText(history, paint);
-  const lossy = worstPathsFirst(history).filter(({ total }) => total.lossRatio > 0);
-  if (lossy.length > 0) lines.push('');
+/** Returns the located faults and the table. With `isFitted`, the table's range shrinks to the time that was recorded. */
+async function historyLines(
+  control: Control,
+  requested: LinkHistory,
+  isFitted: boolean,
+  paint: Colorizer,
+): Promise<string[]> {
+  let history = requested;
+  for (let spanMs = fittedSpanMs(history); spanMs !== null; spanMs = fittedSpanMs(history))
+    history = await control.linkHistory({ spanMs });
+  const table = linkHistoryText(isFitted ? history : requested, paint, isFitted);
+  const faults = await pastFaultLines(control, history);
+  return faults.length === 0
+    ? table
+    : [...faults, '', 'The loss in this table is the average of the whole time range.', ...table];
+}
+
+async function pastFaultLines(control: Control, history: LinkHistory): Promise<string[]> {
+  if (history.paths.every(({ points }) => points.every(({ lossRatio }) => lossRatio === 0))) return [];
   const { spanMs } = history;
-  for (const { from, to } of lossy.slice(0, EPISODES_SHOWN)) {
-    const { paths, until } = await control.linkHistory({ from, to, ...(spanMs !== undefined && { spanMs }) });
-    const text = paths[0] && lossEpisodeText(paths[0], until);
-    if (text) lines.push(text);
+  const range = spanMs === undefined ? {} : { spanMs };
+  // batond returns longer periods if there would be too many points. The times then need a query of their own.
+  const fine = spanMs === undefined ? history : await control.linkHistory({ spanMs, stepMs: LOCATING_STEP_MS });
+  const isCoarse = (fine.stepMs ?? Infinity) > MINUTE_MS;
+  const faults = locatePastFaults(fine);
+  const lines: string[] = [];
+  for (const fault of faults.slice(0, FAULTS_SHOWN).sort((a, b) => a.start - b.start)) {
+    const path = fault.paths[0]!;
+    const { paths, until } = isCoarse ? await control.linkHistory({ ...path, ...range }) : fine;
+    const points = paths.find((it) => pathKey(it) === pathKey(path))?.points ?? [];
+    const text = pastFaultText(fault, points, until);
+    if (text !== null) lines.push(text);
   }
-  return lines;
+  const more = faults.length - FAULTS_SHOWN;
+  return more > 0 ? [...lines, `${pluralize(more, 'smaller fault is', 'smaller faults are')} not listed.`] : lines;
 }
 
 export default class Links extends BatonCommand {
@@ -95,7 +124,7 @@ export default class Links extends BatonCommand {
     watch: Flags.boolean({ char: 'w', description: 'Refresh every second until interrupted', default: false }),
     matrix: Flags.boolean({ description: 'Test each network and show its connectivity matrix', default: false }),
     history: Flags.boolean({
-      description: 'Show the loss and latency of each path in the last 24 hours',
+      description: 'Show the faults of the last 24 hours, and the loss and latency of each path',
       exclusive: ['matrix'],
     }),
     since: Flags.string({
@@ -127,7 +156,7 @@ export default class Links extends BatonCommand {
     const history = await control.linkHistory(range);
     if (range.spanMs !== undefined && history.spanMs === undefined)
       this.warn('This batond is an older version, which has only the last 24 hours. Restart it to upgrade it.');
-    const lines = this.jsonEnabled() ? [] : await historyLines(control, history, paint);
+    const lines = this.jsonEnabled() ? [] : await historyLines(control, history, range.spanMs === undefined, paint);
     return { lines, json: { ...linksToJson(await control.status()), history } };
   }
 

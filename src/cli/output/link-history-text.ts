@@ -1,5 +1,6 @@
 /** Formats the output of `baton links --history`. */
 import {
+  DAY_MS,
   HOUR_MS,
   LINK_HISTORY_MS,
   LINK_HISTORY_STEPS,
@@ -17,8 +18,6 @@ import { formatTimeSpan } from '../../render/text/words.js';
 type PathHistory = LinkHistory['paths'][number];
 
 const MARKS = '_ none   ▂ under 1%   ▄ under 5%   █ more   x dead   . unknown';
-/** Losses belong to one episode unless the path was measured for this long between them, without a loss. */
-const EPISODE_GAP_MS: Ms = 10 * MINUTE_MS;
 
 function mark(peakLossRatio: number | undefined, paint: Colorizer): string {
   if (peakLossRatio === undefined) return paint.dim('.');
@@ -28,18 +27,18 @@ function mark(peakLossRatio: number | undefined, paint: Colorizer): string {
 }
 
 /** Returns each path with the total of its points. The paths with the most loss come first. */
-export function worstPathsFirst({ until, paths }: LinkHistory): (PathHistory & { total: LinkHistoryPoint })[] {
+function worstPathsFirst({ until, paths }: LinkHistory): (PathHistory & { total: LinkHistoryPoint })[] {
   return paths
     .map((path) => ({ ...path, total: mergePoints(path.points, until) }))
     .sort((a, b) => b.total.lossRatio - a.total.lossRatio);
 }
 
-/** `history` must have the default number of periods. */
-export function linkHistoryText(history: LinkHistory, paint: Colorizer): string[] {
+/** `history` must have the default number of periods. With `isFitted`, the bar begins with the first recorded period. */
+export function linkHistoryText(history: LinkHistory, paint: Colorizer, isFitted = false): string[] {
   const { until, spanMs = LINK_HISTORY_MS, stepMs = HOUR_MS } = history;
   if (history.paths.length === 0) return ['batond has not measured any path in this time range.'];
   const time = (ms?: number): string => (ms === undefined ? paint.dim('.') : formatLatency(ms));
-  const rows = worstPathsFirst(history).map(({ from, to, points, total }) => {
+  const paths = worstPathsFirst(history).map(({ from, to, points, total }) => {
     const peaks = new Map<number, number>();
     for (const point of points) {
       const stepsAgo = Math.round((until - point.at) / stepMs);
@@ -47,42 +46,36 @@ export function linkHistoryText(history: LinkHistory, paint: Colorizer): string[
       for (let i = 0; i === 0 || i < Math.floor(point.spanMs / stepMs); i++)
         peaks.set(stepsAgo + i, Math.max(peaks.get(stepsAgo + i) ?? 0, point.peakLossRatio));
     }
-    const marks = Array.from({ length: LINK_HISTORY_STEPS }, (_, i) => mark(peaks.get(i), paint)).reverse();
+    return { from, to, total, peaks };
+  });
+  const recordedSteps = 1 + Math.max(...paths.map(({ peaks }) => Math.max(...peaks.keys())));
+  const steps = isFitted ? Math.min(recordedSteps, LINK_HISTORY_STEPS) : LINK_HISTORY_STEPS;
+  const rows = paths.map(({ from, to, total, peaks }) => {
+    const marks = Array.from({ length: steps }, (_, i) => mark(peaks.get(i), paint)).reverse();
     const losses = [total.lossRatio, total.peakLossRatio].map(formatLoss);
     return [from, to, ...losses, ...[total.roundTripMs, total.spreadMs?.[4], total.jitterMs].map(time), marks.join('')];
   });
-  const range = spanMs === LINK_HISTORY_MS ? '24 h' : formatTimeSpan(spanMs);
+  const shownMs = (spanMs * steps) / LINK_HISTORY_STEPS;
+  const range = shownMs === LINK_HISTORY_MS ? '24 h' : formatTimeSpan(shownMs);
+  const hasRoom = `${range} ago now`.length <= steps;
   const columns = [
     { title: 'sender' },
     { title: 'receiver' },
     ...['loss', 'worst', 'round trip', 'slowest', 'jitter'].map((title) => ({ title, align: 'right' as const })),
-    { title: `${range} ago`.padEnd(LINK_HISTORY_STEPS - 'now'.length) + 'now' },
+    { title: hasRoom ? `${range} ago`.padEnd(steps - 'now'.length) + 'now' : `last ${range}` },
   ];
   const legend = `Each mark is the worst loss in ${formatTimeSpan(stepMs)}:  ${MARKS}`;
   return [...formatTable(columns, rows, paint.dim), paint.dim(legend)];
 }
 
-/** Says when the episode with the most loss began and ended. The path must have its finest points. */
-export function lossEpisodeText({ from, to, points }: PathHistory, until: number): string | null {
-  const episodes: LinkHistoryPoint[][] = [];
-  let clean: LinkHistoryPoint[] = [];
-  const totalMs = (some: readonly LinkHistoryPoint[]): Ms => some.reduce((sum, { spanMs }) => sum + spanMs, 0);
-  for (const point of points) {
-    if (point.lossRatio === 0) {
-      clean.push(point);
-      continue;
-    }
-    if (episodes.length === 0 || totalMs(clean) >= EPISODE_GAP_MS) episodes.push([point]);
-    else episodes.at(-1)!.push(...clean, point);
-    clean = [];
-  }
-  const [worst] = episodes
-    .map((episode) => ({ start: episode[0]!.at - episode[0]!.spanMs, ...mergePoints(episode, episode.at(-1)!.at) }))
-    .sort((a, b) => b.lossRatio * b.spanMs - a.lossRatio * a.spanMs);
-  if (worst === undefined) return null;
-  const clock = (at: number): string => new Date(at).toISOString().slice(0, 16).replace('T', ' ');
-  const loss = `${formatLoss(worst.lossRatio)} of its frames`;
-  return worst.at === points.at(-1)!.at && until - worst.at < MINUTE_MS
-    ? `${from} → ${to} has lost ${loss} since ${clock(worst.start)} UTC.`
-    : `${from} → ${to} lost ${loss} between ${clock(worst.start)} and ${clock(worst.at)} UTC.`;
+/** The periods of a fitted bar. With shorter ones, the worst loss would rest on too few probes. */
+const FITTED_STEPS_MS: readonly Ms[] = [2, 5, 10, 15, 30].map((minutes) => minutes * MINUTE_MS);
+const LONG_SPANS_MS: readonly Ms[] = [1, 4, 24].map((days) => days * DAY_MS);
+
+/** Returns a shorter range that still has everything that `history` has recorded, or null if there is none. */
+export function fittedSpanMs({ until, spanMs, stepMs, paths }: LinkHistory): Ms | null {
+  if (spanMs === undefined || stepMs === undefined || paths.length === 0) return null;
+  const oldest = Math.min(...paths.map(({ points }) => points[0]!.at - Math.max(stepMs, points[0]!.spanMs)));
+  const spans = [...FITTED_STEPS_MS.map((ms) => ms * LINK_HISTORY_STEPS), ...LONG_SPANS_MS];
+  return spans.find((ms) => ms >= until - oldest && ms < spanMs) ?? null;
 }
