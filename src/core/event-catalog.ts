@@ -66,7 +66,7 @@ export const EVENT_CATALOG = {
   formed: { scope: 'cluster', fault: false, uses: [], routine: true },
   role: { scope: 'detail', fault: false, uses: ['zoom'], routine: true, about: 'own-node' },
   coordinator: { scope: 'cluster', fault: false, uses: ['zoom'] },
-  committed: { scope: 'cluster', fault: false, uses: ['progress'], routine: true },
+  committed: { scope: 'cluster', fault: false, uses: [], routine: true },
   voters: { scope: 'cluster', fault: false, uses: ['zoom'] },
   lease: {
     scope: 'node',

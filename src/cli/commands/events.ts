@@ -6,6 +6,7 @@ import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { matchesFilter } from '../event-filter.js';
 import { parseSinceFlag } from '../since-flag.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
+import { isDetailEvent } from '../../render/events/verbosity.js';
 import { eventText } from '../../render/text/events-text.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { printLines } from '../terminal.js';
@@ -14,6 +15,7 @@ export default class Events extends BatonCommand {
   static override summary = "Show this node's event log";
   static override description = [
     'Prints one line for each event: the time in UTC, the node, the event code, a sentence that describes the event, and the cause code in brackets. batond returns at most its 5,000 most recent events. Older events are in the journal.jsonl files in the state directory.',
+    'Intermediate steps, such as elections and tests of the links, are printed only with --verbose or --json.',
     'With --json, the output is an array. With both --json and --follow, each event is printed as one JSON object per line.',
   ].join('\n\n');
   static override aliases = ['log'];
@@ -41,7 +43,7 @@ export default class Events extends BatonCommand {
     package: Flags.string({ description: 'Show only events about this package', helpValue: '<name>' }),
     verbose: Flags.boolean({
       char: 'v',
-      description: 'Also show the previous state and the evidence for each event',
+      description: 'Also show the intermediate steps, and the previous state and the evidence for each event',
       default: false,
     }),
   };
@@ -52,6 +54,7 @@ export default class Events extends BatonCommand {
     const paint = colorizerFor(process.stdout);
     const kept: JournalLine[] = [];
     const filter = { sinceMs: parseSinceFlag(flags.since), package: flags.package };
+    const showsAll = flags.verbose || this.jsonEnabled();
     const show = (line: JournalLine): void => {
       if (this.jsonEnabled() && flags.follow) printLines('stdout', [toTerminalSafeJson(line)]);
       else if (this.jsonEnabled()) kept.push(line);
@@ -62,7 +65,7 @@ export default class Events extends BatonCommand {
       // Request the status first to detect a hung daemon. The event stream would not reveal that, because it can be
       // silent for hours.
       const { status } = await control.status();
-      if (filter.sinceMs === undefined && filter.package === undefined) {
+      if (showsAll && filter.sinceMs === undefined && filter.package === undefined) {
         const last = flags.last === undefined ? {} : { last: flags.last };
         for await (const line of control.events({ follow: flags.follow, ...last })) show(line);
         return;
@@ -74,12 +77,13 @@ export default class Events extends BatonCommand {
       ]);
       if (flags.package !== undefined && !names.has(flags.package))
         throw new CommandFailure(unknownNameMessage('package', flags.package, [...names]), EXIT.usage);
-      const matching = past.filter((line) => matchesFilter(line, filter, status));
+      const isShown = (line: JournalLine): boolean =>
+        (showsAll || !isDetailEvent(line)) && matchesFilter(line, filter, status);
+      const matching = past.filter(isShown);
       for (const line of matching.slice(Math.max(0, matching.length - (flags.last ?? Infinity)))) show(line);
       if (!flags.follow) return;
       const after = past.at(-1);
-      for await (const line of control.events({ follow: true, ...(after && { after }) }))
-        if (matchesFilter(line, filter, status)) show(line);
+      for await (const line of control.events({ follow: true, ...(after && { after }) })) if (isShown(line)) show(line);
     });
     return flags.follow ? undefined : kept;
   }

@@ -3,9 +3,11 @@ import type { Avoidance } from '../../core/base/avoidance.js';
 import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
-import type { DecisionExplanation, NodeStatus, PackageStatus } from '../../core/status.js';
+import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
+import { isDecisionShown, statesItsCause } from '../../render/events/decision.js';
+import { isDetailEvent } from '../../render/events/verbosity.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
 import { nicDetailText, peerNicDetailText, portDetailText } from '../../render/text/links-text.js';
 import { networkDetailText } from '../../render/text/network-text.js';
@@ -43,12 +45,6 @@ interface Explanation extends Pick<PackageStatus, 'priorities' | 'failback'> {
   earlier: JournalLine[];
 }
 
-/** baton records the addresses and routes of every network, but has no use for them on one without a standby interface. */
-function isUnusedRecord({ subject, cause }: DecisionExplanation, { nets, nics }: NodeStatus): boolean {
-  if (cause !== 'observed' || !nets.some(({ name }) => name === subject)) return false;
-  return !nics.some((nic) => nic.role === 'standby' && (nic.nets ?? [nic.net]).includes(subject));
-}
-
 export default class Why extends BatonCommand {
   static override summary = 'Explain the state of a package, node, interface or network';
   static override description =
@@ -67,7 +63,11 @@ export default class Why extends BatonCommand {
     }),
   };
   static override flags = {
-    verbose: Flags.boolean({ char: 'v', description: 'Also show the evidence for each decision', default: false }),
+    verbose: Flags.boolean({
+      char: 'v',
+      description: 'Also show the routine steps, and the evidence for each decision',
+      default: false,
+    }),
   };
 
   async run(): Promise<Explanation> {
@@ -107,9 +107,8 @@ export default class Why extends BatonCommand {
     const isNode = peer !== undefined || subject === status.node;
     const hasNoDecisions = isNode || subject === 'arbiter';
     const until = hasNoDecisions ? Infinity : Date.now() - daemon.uptimeMs;
-    const earlier = eventsAboutSubject(subject, status, journal)
-      .filter(({ time }) => Date.parse(time) < until)
-      .slice(-MAX_LINES_SHOWN);
+    const events = eventsAboutSubject(subject, status, journal).filter(({ time }) => Date.parse(time) < until);
+    const earlier = events.slice(-MAX_LINES_SHOWN);
     if (decisions.length === 0 && earlier.length === 0 && !known.includes(subject)) {
       throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
@@ -124,19 +123,21 @@ export default class Why extends BatonCommand {
     const avoided = avoidancesOf(subject, status);
     // The details of a NIC include its avoidances.
     if (nic === undefined) for (const it of avoided) this.log(`  avoided   ${paint.warn(avoidanceText(it))}`);
-    const shown = decisions.filter((it) => !isUnusedRecord(it, status));
+    const shown = decisions.filter((it) => isDecisionShown(it, status, flags.verbose));
     if (nic !== undefined || pkg !== undefined || (isNetwork && shown.length > 0)) this.log();
-    if (shown.length === 0 && !hasNoDecisions && !isNetwork)
+    if (decisions.length === 0 && !hasNoDecisions && !isNetwork)
       this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
     if (shown.length > MAX_LINES_SHOWN)
       this.log(
         paint.dim(`Showing the last ${MAX_LINES_SHOWN} of ${shown.length} decisions. Use --json to see all of them.`),
       );
     for (const decision of shown.slice(-MAX_LINES_SHOWN))
-      for (const line of decisionText(decision, status.now, paint, flags.verbose)) this.log(line);
+      for (const line of decisionText(decision, status.now, paint, flags.verbose, statesItsCause(decision, status)))
+        this.log(line);
     const when = hasNoDecisions ? 'Recent' : 'Earlier';
-    if (earlier.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);
-    for (const line of earlier) this.log(eventText(line, paint));
+    const shownEvents = events.filter((it) => flags.verbose || !isDetailEvent(it)).slice(-MAX_LINES_SHOWN);
+    if (shownEvents.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);
+    for (const line of shownEvents) this.log(eventText(line, paint));
     return {
       subject,
       ...(pkg?.reasons !== undefined && { reasons: pkg.reasons }),

@@ -55,7 +55,7 @@ const OTHERS: Readonly<Partial<Record<Cause, string>>> = {
   impaired: 'one kind of traffic does not get through',
   'standby-trial': 'TCP and UDP fail, and another interface may carry them',
   'loss-ended': 'no more frames are lost',
-  'loss-test': 'a lost frame has started a test of the links',
+  'loss-test': 'a frame was lost',
   missed: 'a poll frame was missed',
   'carrier-returned': 'carrier returned',
   'up-delay-over': 'the interface has worked for the whole upDelay period',

@@ -1,5 +1,5 @@
 /** Formats the decisions that `baton why` prints. The JSON output keeps the codes and the keys of the evidence. */
-import type { DecisionExplanation } from '../../core/status.js';
+import type { DecisionExplanation, NodeStatus } from '../../core/status.js';
 import { explainCause } from './causes.js';
 import { runStatePhrase } from './sentence.js';
 import { lookUpCode, nodeStateLabel } from './states.js';
@@ -16,6 +16,51 @@ const EVIDENCE_LABELS: Readonly<Record<string, string>> = {
   before: 'previous node',
   why: 'reason',
 };
+
+/** The causes that a decision about an interface already names as the interface's or the port's new state. */
+const NIC_STATE_CAUSES = [
+  'missing',
+  'admin',
+  'carrier',
+  'silent',
+  'deaf',
+  'mute',
+  'unreachable',
+  'split',
+  'one-way',
+  'isolated',
+  'small-frames',
+  'port',
+  'port-tested',
+];
+/** The causes of decisions whose text is the cause itself. */
+const SELF_EVIDENT_CAUSES = ['done', 'key-file', 'clock-rate'];
+
+/**
+ * A decision with the cause `observed` only records what the kernel reported, so it needs `--verbose`. The record of a network's
+ * addresses and routes is never shown without a standby interface, because nothing uses it then.
+ */
+export function isDecisionShown(
+  { subject, cause }: DecisionExplanation,
+  { nets, nics }: NodeStatus,
+  isVerbose: boolean,
+): boolean {
+  if (cause !== 'observed') return true;
+  const hasStandby = nics.some((nic) => nic.role === 'standby' && (nic.nets ?? [nic.net]).includes(subject));
+  return isVerbose && (hasStandby || !nets.some(({ name }) => name === subject));
+}
+
+/** Returns whether the decision's headline already gives the cause, so that a line for the cause would repeat it. */
+export function statesItsCause(
+  { subject, cause, to, evidence }: DecisionExplanation,
+  { packages, nics }: NodeStatus,
+): boolean {
+  if (SELF_EVIDENT_CAUSES.includes(cause)) return true;
+  // Only a package's change of state on this node has no reason in its text.
+  if (packages.some(({ name }) => name === subject)) return to === undefined;
+  const isPortChoice = 'to' in evidence && !cause.startsWith('port');
+  return nics.some(({ name }) => name === subject) && NIC_STATE_CAUSES.includes(cause) && !isPortChoice;
+}
 
 /** Returns a headline that names the subject once. */
 export function decisionHeadline({ subject, text, to }: DecisionExplanation): string {

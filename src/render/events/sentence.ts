@@ -47,7 +47,7 @@ const INTERFACES = {
   polling: ({ net, to, because }) =>
     to === 'full'
       ? `Started testing every interface on network ${net}${because}`
-      : `Finished testing the interfaces on network ${net}, and returned to normal polling`,
+      : `Network ${net} is now polled at the normal rate`,
   cabling: ({ nic, net, fact }) =>
     `Interface ${nic} (network ${net}) receives frames from ${fact('there')}, which belongs to network ${fact('thereNet')}; check the cabling and VLANs`,
   'paths-dead': ({ net, fault }) =>
@@ -218,8 +218,12 @@ const CLUSTER = {
       },
       to,
     ),
-  coordinator: ({ from, to }) =>
-    to === '' ? `Lost contact with the coordinator${optional(' ', from)}` : `The coordinator is now ${to}`,
+  coordinator: ({ node, from, to }) => {
+    if (to !== '') return `The coordinator is now ${to}`;
+    return from === node
+      ? `Node ${node} is no longer the coordinator`
+      : `Lost contact with the coordinator${optional(' ', from)}`;
+  },
   committed: ({ because, fact }) => `Committed version ${fact('version')} of the cluster state${because}`,
   voters: ({ to, cause, fact }) =>
     `The voters for quorum are ${cause === 'joint' ? 'changing to' : 'now'} ${to.replace('@', 'the ')}${detail(fact('why'))}`,
@@ -321,11 +325,12 @@ const REPORTS = {
   'alarm-raised': ({ cause, fact }) => `Alarm: ${fact('text') || cause}`,
   'alarm-cleared': ({ cause, fact }) =>
     `Alarm resolved${optional('. It was: ', fact('statement') || fact('text') || cause)}`,
-  operator: ({ cause, net, from, to, fact }) => {
+  operator: ({ cause, name, peer, net, from, to, fact }) => {
     if (cause === 'link-switch')
       return `An operator asked to move the addresses of network ${net} from ${from} to ${to}`;
     const result = fact('done') === 'false' ? ', which failed' : '';
-    return `An operator${optional(', ', fact('by'), ',')}${optional(' on ', fact('asked'))} requested "${cause.replace('-', ' ')}"${result}${detail(fact('text'))}`;
+    const command = `${cause.replace('-', ' ')}${optional(' ', name || peer)}`;
+    return `${fact('by') || 'An operator'}${optional(' on ', fact('asked'))} ran "${command}"${result}${detail(fact('text'))}`;
   },
   request: ({ cause, name, peer, net, nic, fact }) => {
     const details = `${optional(' ', name || peer || net || nic)}${optional(' to ', fact('to'))}${fact('force') && ' --force'}`;

@@ -45,14 +45,17 @@ export function decisionText(
   now: number,
   paint: Colorizer,
   hasEvidence: boolean,
+  isCauseStated = false,
 ): string[] {
   const evidence = Object.entries(decision.evidence)
     .map(([key, value]) => formatEvidenceItem(key, value))
     .map(([label, value]) => `    ${label}: ${valueText(value)}`);
   const about = decisionHeadline(decision);
+  const headline = `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`;
   return [
-    `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`,
-    `  cause: ${decisionCauseText(decision.cause)}`,
+    ...(isCauseStated
+      ? [`${headline} ${paint.dim(`[${decision.cause}]`)}`]
+      : [headline, `  cause: ${decisionCauseText(decision.cause)}`]),
     ...(hasEvidence && evidence.length > 0 ? ['  evidence:', ...evidence] : []),
   ];
 }
