@@ -45,6 +45,7 @@ describe('an alarm', () => {
     raiseAlarm(stage, 'refused public', 'standby-unfit', { net: 'public', from: 'eth0', why: ['eth1 is down'] });
     expect(stage.state.alarms).toEqual({
       'refused public': {
+        raisedAs: { text: 'text of locked' },
         since: 1000,
         what: 'standby-unfit',
         text: 'text of standby-unfit',
