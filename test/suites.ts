@@ -85,6 +85,7 @@ export const KERNEL_PARALLEL = [
   'test/recipes/kubernetes-kernel.test.ts',
   'test/recipes/patroni-kernel.test.ts',
   'test/render/diagnosis/advice-kernel.test.ts',
+  'test/render/diagnosis/missing-address-kernel.test.ts',
   'test/routed/routed-kernel.test.ts',
   'test/simulation/pages/browser-kernel.test.ts',
 ];

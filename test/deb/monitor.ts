@@ -167,9 +167,9 @@ export const MONITOR_STEPS: Record<string, DebTestStep> = {
     assert.match(show(alpha, 'baton apply'), /is active/);
     const holds = (on: DebianMachine): boolean => on.run('ip address').includes(` ${ADDRESS}/`);
     await waitUntil('alpha serves the address', () => holds(alpha));
-    await waitUntil('beta is ready', () => /beta.* ready/.test(beta.try('baton status').text));
+    await waitUntilHealthy(beta);
     await site.cutPower(alpha);
-    await waitUntil('beta takes over', () => holds(beta));
+    await waitUntil('another host takes over', () => hosts.some((on) => on.isOn && holds(on)));
     lan.run('ping', '-c', '1', '-w', '10', ADDRESS);
   },
 };

@@ -1,7 +1,8 @@
 /**
  * Follows the two commands of docs/recipes/dns.md on two fresh Debian servers that run dnsmasq and get their addresses by DHCP.
  *
- * In CI, test/drivers/agent/dns-check-kernel.test.ts and test/cli/setup/init-kernel.test.ts cover this feature.
+ * In CI, test/drivers/agent/dns-check-kernel.test.ts, test/cli/setup/init-kernel.test.ts and
+ * test/render/diagnosis/missing-address-kernel.test.ts cover this feature.
  * @module-tag release
  */
 import { readFileSync } from 'node:fs';
@@ -55,5 +56,34 @@ test.skipIf(reason !== null)(
     await site.cutPower(beta);
     await follow(site, instructions.at(-1)!);
     expect(serves(alpha)).toBe(true);
+  },
+);
+
+test.skipIf(reason !== null)(
+  `the command that both nodes name ends the outage after the active node's lease has expired ${reason ?? ''}`,
+  { timeout: 600_000 },
+  async () => {
+    const packageFolder = buildBatonPackage();
+    onTestFinished(() => removeDirectory(packageFolder));
+    const pair = new DnsPair('dnsmasq', 'baton', packageFolder);
+    onTestFinished(() => pair.destroy(), 120_000);
+    const { alpha, beta, lan } = pair.site;
+    // dnsmasq grants no shorter lease.
+    await pair.installOnDhcp('2m');
+    await alpha.runAsync('baton init 10.77.0.100 --check dns:dns.home.arpa');
+    expect(await beta.runAsync('baton join alpha')).toContain('An expired DHCP lease');
+    const rule = 'type filter hook input priority 0; iifname alpha-eth0 udp dport 67 drop';
+    lan.run('nft', `table bridge fault { chain dhcp { ${rule}; }; }`);
+    const statusOf = (node: DebianMachine): string => node.try('baton status').text.replace(/\s+/g, ' ');
+    await waitUntil('alpha reports the outage', () => statusOf(alpha).includes('is DOWN'), { withinMs: 180_000 });
+    const query = '+short +tries=1 +time=1 @10.77.0.100 dns.home.arpa';
+    const isAnswered = (): boolean => lan.run('sh', '-c', `dig ${query} || true`).trim() === '10.77.0.100';
+    expect(isAnswered()).toBe(false);
+
+    const [, command] = /should take over, run: (systemctl \S+ \S+)/.exec(statusOf(alpha))!;
+    expect(statusOf(beta)).toContain(`run \`${command}\` on alpha`);
+    await alpha.runAsync(command!);
+    await waitUntil('beta answers', isAnswered);
+    expect([serves(alpha), serves(beta)]).toEqual([false, true]);
   },
 );

@@ -94,10 +94,10 @@ export class DnsPair {
   }
 
   /** Boots the servers with addresses from a DHCP server on the router, and installs baton and the DNS server. */
-  async installOnDhcp(): Promise<void> {
+  async installOnDhcp(leaseTime = '1h'): Promise<void> {
     const options = [
       ...['--keep-in-foreground', '--conf-file=/dev/null', '--pid-file', '--leasefile-ro', '--port=0', '--no-ping'],
-      ...['--interface=lan', '--dhcp-authoritative', '--dhcp-range=10.77.0.0,static,1h'],
+      ...['--interface=lan', '--dhcp-authoritative', `--dhcp-range=10.77.0.0,static,${leaseTime}`],
       ...[1, 2].map((number) => `--dhcp-host=02:00:00:00:0${number}:00,10.77.0.${number}`),
     ];
     this.#spawnOnLan('dnsmasq', ...options);

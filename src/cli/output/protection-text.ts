@@ -94,6 +94,10 @@ function addHost(summary: ProtectionSummary, { cluster, node, startsAtBoot, leas
     summary.unprotected.push(
       `A reboot of ${node} or a crash of batond there, because batond.service is not enabled for this node. Have your init system run "baton daemon".`,
     );
+  if (leasedAddress !== null && !hasThirdVote(cluster))
+    summary.unprotected.push(
+      `An expired DHCP lease, after which the virtual IP can stay on ${node} and be down. A reservation does not prevent that. Give ${node} a static address, or add a tie-breaker.`,
+    );
   if (leasedAddress !== null)
     summary.unprotected.push(
       `A change by DHCP. On the DHCP server, reserve ${leasedAddress} for ${node}, and keep the virtual IP out of the pool.`,

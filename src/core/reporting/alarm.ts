@@ -98,7 +98,7 @@ export interface AlarmFacts extends DaemonAlarmFacts, Record<PlacementAlarm, Pla
   'standby-unfit': AlarmFacts['locked'] | { net: string; nic: string; faults: StandbyFault[] };
   unsuitable:
     | { net: string; why: string[] }
-    | { package: string; address: string; on: string; cause: UnanswerableCause };
+    | { package: string; address: string; on: string; cause: UnanswerableCause; lacksOwnAddress?: true };
   'rival-manager': {
     net?: string;
     package?: string;

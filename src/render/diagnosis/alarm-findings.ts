@@ -9,6 +9,7 @@ import { locationText } from '../text/fault-text.js';
 import { absentFarNode } from './cable-ends.js';
 import { createFact, type ProblemKind } from './fact.js';
 import type { Finding, Topic } from './finding.js';
+import { lacksHeartbeatAddresses } from './missing-address.js';
 import { adviseOnSilence, lossFaultOf, topicOfDelay } from './path-findings.js';
 
 /** Returns whether every node raises this alarm in the same way, so that it is shown once and without a node name. */
@@ -130,6 +131,7 @@ function causesOfAlarm(status: NodeStatus, { code, about, subject, services }: A
     case 'node-lost':
       return causesOfSilence(status, subject);
     case 'heartbeats-blocked':
+      if (lacksHeartbeatAddresses(status)) return ['alarm address-missing'];
       return networksRefusedTo(status, peer).length > 0 ? ['alarm heartbeats-refused'] : [];
     case 'link-degraded':
       return lossFaultOf(status, `${status.node}/${subject}`)?.kind === 'switch' ? ['alarm path-degraded'] : [];

@@ -19,6 +19,14 @@ export type Topic =
   | 'maintenance'
   | 'impaired';
 
+export interface PackageCause extends Advice {
+  /** Clauses without a capital or a period, beginning with the first cause. */
+  why: string[];
+  /** The data that `why` states. Packages for which it is equal have the same cause. */
+  facts?: unknown;
+  covers?: Topic[];
+}
+
 export interface Finding extends Fact, Advice {
   /** A few words for a heading. */
   title: string;

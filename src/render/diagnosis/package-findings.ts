@@ -11,9 +11,9 @@ import {
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 import { createFact, type Fact } from './fact.js';
-import type { Finding, Topic } from './finding.js';
+import type { Finding, PackageCause, Topic } from './finding.js';
 import { knownNics } from './interface-findings.js';
-import { findPackageCause, verdictFacts, type PackageCause } from './package-cause.js';
+import { findPackageCause, verdictFacts } from './package-cause.js';
 
 /** Returns the verdicts. Only the active node knows a package's programs, so its report is used if it shows a fault. */
 export function bestKnownServiceStates(status: NodeStatus, peerReports: readonly NodeStatus[]): ServiceState[] {

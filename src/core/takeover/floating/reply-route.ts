@@ -12,6 +12,7 @@ import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import type { TakeoverState } from '../state.js';
 import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from './floating-address.js';
+import { IFA_F_NOPREFIXROUTE } from '../nic-config/identity.js';
 import { activeNicForNet } from '../host/own-nets.js';
 import type { UnanswerableCause } from '../../reporting/alarm.js';
 
@@ -34,9 +35,11 @@ export function withPrefixLengthForReplies(context: TakeoverContext, floating: F
  * Returns whether the node can reach the address's neighbors, through its own address in their subnet or through any
  * route.
  */
-function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
+function hasReplyRoute(context: TakeoverContext, floating: FloatingAddress): boolean {
+  const { env, state } = context;
+  const { package: owner, net, prefix } = floating;
   // On a routed network, the routes to the clients usually belong to a routing daemon, and baton does not record them.
-  if (!isSingle(prefix) || isRoutedNet(env.cluster, net)) return true;
+  if (bringsSubnetRoute(context, floating) || isRoutedNet(env.cluster, net)) return true;
   if (isLinkLocal(prefix.address)) return false;
   const contains = (family: 4 | 6, address: string, prefixLength: number): boolean =>
     family === prefix.family &&
@@ -50,9 +53,25 @@ function hasReplyRoute({ env, state }: TakeoverContext, { package: owner, net, p
   if (nicConfig?.addresses.some((own) => contains(own.family, own.local, own.prefixLength))) return true;
   if (Object.values(state.nets).some((each) => each.nicConfig.routes.some(covers))) return true;
   // The subnet route of another package's address leaves with that package, so it does not count.
-  return floatingAddressesOfPackage(env.cluster, owner).some(({ prefix: other }) =>
-    contains(other.family, other.address, other.prefixLength),
+  return floatingAddressesOfPackage(env.cluster, owner).some(
+    (other) =>
+      contains(other.prefix.family, other.prefix.address, other.prefix.prefixLength) &&
+      bringsSubnetRoute(context, other),
   );
+}
+
+/** An IPv4 address that was added beside a DHCP address has no route of its own, and gets none when that lease ends. */
+function bringsSubnetRoute(context: TakeoverContext, { net, prefix }: FloatingAddress): boolean {
+  if (isSingle(prefix)) return false;
+  if (prefix.family === 6 || !lacksOwnAddress(context, net)) return true;
+  const added = context.env.host[activeNicForNet(context, net) ?? '']?.addresses.find(
+    ({ local }) => local === prefix.address,
+  );
+  return added === undefined || (added.flags & IFA_F_NOPREFIXROUTE) === 0;
+}
+
+function lacksOwnAddress({ state }: TakeoverContext, net: string): boolean {
+  return state.nets[net]?.ownAddresses.lackingSince !== undefined;
 }
 
 /** Returns why the address could not answer on this node, or null if it could. */
@@ -90,6 +109,7 @@ export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
       package: floating.package,
       address,
       cause: problem,
+      ...(problem === 'no-route' && lacksOwnAddress(context, floating.net) && { lacksOwnAddress: true }),
       on: activeNicForNet(context, floating.net)!,
     });
   }

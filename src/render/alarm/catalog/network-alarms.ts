@@ -432,6 +432,8 @@ function describeUnsuitable(facts: AlarmFacts['unsuitable'], { self }: AlarmPlac
       `${problem}: IPv6 is disabled on ${on}`,
       `Run: sysctl -w net/ipv6/conf/${on}/disable_ipv6=0, and correct /etc/sysctl.d`,
     );
+  if (facts.lacksOwnAddress)
+    return `${problem}: the node has lost its own address, and with it the routes to the clients`;
   return advised(
     `${problem}: the node has neither an address in the subnet of the virtual IP nor a default route, so replies cannot reach clients`,
     `Write the virtual IP with the prefix length of its subnet in the configuration file, for example ${address}/24`,

@@ -25,17 +25,17 @@ export const NODE_ALARMS = {
     title: 'Node keeps losing its lease',
     news: ['{node} keeps losing its lease', '{node} keeps its lease again'],
     meaning:
-      'The lease of this node has expired several times in a short period, because the node or its network is too slow. The node gets no packages while another node is healthy.',
+      'The lease of this node has expired several times in a short period, because it lost its link, or because the node or its network is too slow. The node gets no packages while another node is healthy, which can delay a failover.',
     effect: 'Each time that this node loses its lease, its packages are down until they have moved to another node.',
     action:
-      'Look for CPU overload, swapping, reloads of a large firewall and packet loss on this node. On a busy virtual machine, consider `timing: calm`.',
+      'If a switch or router has restarted, wait until the alarm ends. Otherwise, look for a flapping link, CPU overload, swapping, reloads of a large firewall and packet loss on this node. On a busy virtual machine, consider `timing: calm`.',
     page: 'docs/operating/troubleshooting.md',
     text: ({ times, windowMs, renewalMs, stall }) => {
       const trip = renewalMs === null ? '' : `; the last renewal took ${Math.round(renewalMs)} ms`;
       const cause = stall
         ? `. batond could not run for ${stall.forMs} ms, which a nodeTimeout of ${stall.nodeTimeoutMs}ms would tolerate`
         : '';
-      return `this node keeps losing its lease (at least ${times} times within ${Math.round(windowMs / 1000)} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy${cause}`;
+      return `this node keeps losing its lease (at least ${times} times within ${Math.round(windowMs / 1000)} s${trip}). Either it lost its link, or the node or its network is too slow. It gets no packages while another node is healthy, which can delay a failover${cause}`;
     },
   },
   'node-copied': {
@@ -110,7 +110,7 @@ export const NODE_ALARMS = {
     rootCause: { quorum: 4, node: 3, maintenance: 3 },
     explains: ['node', 'quorum'],
     text: ({ node }, { cluster }) =>
-      `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ${cluster.port}, or ${node} is configured with a different port`,
+      `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ${cluster.port}, or ${node} is configured with a different port, or it has lost its address, as after a change by DHCP`,
   },
   'other-cluster': {
     title: 'Heartbeats from another cluster',
