@@ -1,7 +1,6 @@
 /** Reads scenario files. All errors in a file are reported together, with file, line and column. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { z } from 'zod';
 import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
 import { addLineAndColumnToFinding } from '../config/reading/position.js';
@@ -16,7 +15,6 @@ import {
   type ConfigKeyPath,
 } from '../config/problem.js';
 import { readTextFile } from '../config/reading/text-file.js';
-import { packageRoot } from '../config/version.js';
 import { findScenarioMistakes, findScenarioWarnings } from './mistakes.js';
 import {
   namedClusterScenarioSchema,
@@ -33,32 +31,9 @@ import { shellWord } from '../config/shell-quote.js';
 import { findStepFiles } from './step-files.js';
 import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { withResolvedFaults } from './fault-names.js';
+import { findIncludedFile, listScenarios, PROSE_KEYS, scenarioDirectory } from './included-scenarios.js';
 
-/** Returns the directory of the scenarios that ship with baton. */
-function scenarioDirectory(): string {
-  return fileURLToPath(new URL('scenarios/', packageRoot()));
-}
-
-/** Returns the scenario directory and its folders, one for each subject. */
-function scenarioFolders(): string[] {
-  const top = scenarioDirectory();
-  const folders = readdirSync(top, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  return [top, ...folders.map(({ name }) => join(top, name))];
-}
-
-export function listScenarios(): string[] {
-  return scenarioFolders()
-    .flatMap((folder) => readdirSync(folder))
-    .filter((file) => file.endsWith('.yaml'))
-    .map((file) => file.slice(0, -'.yaml'.length))
-    .sort();
-}
-
-function findIncludedFile(fileName: string): string | undefined {
-  return scenarioFolders()
-    .map((folder) => join(folder, fileName))
-    .find((path) => existsSync(path));
-}
+export { listScenarios };
 
 /**
  * Returns the file to read for a name or a path. Earlier releases kept the included scenarios directly in `scenarios/`, so
@@ -170,16 +145,13 @@ function useConfigurationFile<T>(
   }
 }
 
-/** The keys whose values are free text for human readers. */
-const PROSE = ['title', 'say', 'why'];
-
 function readScenarioYaml(text: string, path: string): ParsedYaml {
   if (/^(?:cluster: *\S|key:)/m.test(text) && !/^(?:topology|title|steps):/m.test(text))
     throw new ScenarioError(
       `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${shellWord(path)}`,
     );
   try {
-    return parseYamlDocument(text, { prose: PROSE });
+    return parseYamlDocument(text, { prose: PROSE_KEYS });
   } catch (error) {
     if (!(error instanceof YamlDocumentError)) throw error;
     throw new ScenarioError(truncateProblemList(error.problems.map((problem) => formatConfigProblem(path, problem))));

@@ -53,6 +53,8 @@ export interface PendingExpectation extends ExpectationPeriod {
   /** The time of the step in the scenario file, unaffected by delays on the machine that runs it. */
   stepAt: Ms;
   label: string;
+  /** Whether the step repairs the fault that `label` names. */
+  isRepair?: boolean;
   expected: Expectation;
   alreadyMet: Expectation[];
   /** The end of the scenario, if the conditions that were already met must hold then too. */

@@ -115,6 +115,10 @@ function describeStepAction({
   return command === undefined ? null : { kind: 'do', what: command, label: command };
 }
 
+function describeJudgedStep({ label, isRepair }: PendingExpectation): string {
+  return isRepair ? `repair of ${label}` : label;
+}
+
 function isOnlyNote(step: ScenarioStep): boolean {
   return describeStepAction(step) === null && step.expect === undefined;
 }
@@ -375,6 +379,7 @@ class ScenarioRun {
         expected,
         alreadyMet,
         label,
+        isRepair: stepAction?.kind === 'heal',
       });
     }
   }
@@ -408,7 +413,7 @@ class ScenarioRun {
         this.#line({
           at,
           what: 'met',
-          text: `${pending.label}: as expected${this.#impactSince(pending.from)}`,
+          text: `${describeJudgedStep(pending)}: as expected${this.#impactSince(pending.from)}`,
         });
       }
     }
@@ -438,7 +443,7 @@ class ScenarioRun {
     const at = this.#lab.now();
     this.failures.push({ code, text });
     this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
-    this.#line({ at, what: 'unmet', text });
+    this.#line({ at, what: 'unmet', text: `${describeJudgedStep(pending)}: ${wrong.join('; ')}` });
     if (code === 'expectation')
       for (const problem of pending.unconverged ?? [])
         this.#options.onViolated?.({ invariant: problem.name, at, text: problem.text });

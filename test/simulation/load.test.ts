@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { directoryForTest } from '../kit/scoped-directory.js';
+import { summarizeScenarios } from '../../src/simulation/included-scenarios.js';
 
 const minimal = `
 title: t
@@ -77,6 +78,12 @@ describe('scenario files', () => {
     const wrong = minimal.replace('steps: []', `steps: [${steps}]`);
     expect(() => parseScenario(wrong, 'x.yaml')).toThrow(/^(?:x\.yaml:5:.*\n){50}and 10 more$/);
   });
+
+  it('the summaries of the included scenarios agree with the loaded files', () => {
+    const summaries = summarizeScenarios().map(({ summary }) => summary);
+    const loaded = listScenarios().map((it) => loadScenario(it));
+    expect(summaries).toEqual(loaded.map(({ name, title, labs, why }) => ({ name, title, labs, why })));
+  }, 60_000);
 
   it('an unknown scenario name gets a suggestion or a hint to list the scenarios', () => {
     expect(() => loadScenario('cable-pulled.yaml')).toThrow(/did you mean cable-pulled\?/);

@@ -1,31 +1,28 @@
-import { listScenarios, loadScenario } from '../../../simulation/load.js';
-import { BatonCommand } from '../../command.js';
-import { formatTable } from '../../../render/text/table.js';
-
-interface ScenarioSummary {
-  name: string;
-  title: string;
-  labs: string[];
-  why?: string;
-}
+import { Args } from '@oclif/core';
+import { colorizerFor } from '../../../render/text/colors.js';
+import { LINE_WIDTH } from '../../../render/text/wrap.js';
+import { summarizeScenarios, type ScenarioSummary } from '../../../simulation/included-scenarios.js';
+import { BatonCommand, CommandFailure, EXIT } from '../../command.js';
+import { scenarioOverviewText, scenarioTitlesText } from '../../output/scenario-list-text.js';
+import { terminalSize } from '../../terminal.js';
 
 export default class ScenarioList extends BatonCommand {
   static override summary = 'List the failure scenarios that are included with baton';
-  static override examples = ['<%= config.bin %> <%= command.id %>'];
+  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> cable'];
   static override enableJsonFlag = true;
+  static override args = {
+    word: Args.string({ description: 'Show the scenarios with this word in their folder, name or title' }),
+  };
 
   async run(): Promise<ScenarioSummary[]> {
-    await this.parse(ScenarioList);
-    const all = listScenarios().map((name): ScenarioSummary => {
-      const { title, labs, why } = loadScenario(name);
-      return { name, title, labs, ...(why === undefined ? {} : { why }) };
-    });
-    const rows = all.map(({ name, title, labs, why }) => [
-      name,
-      labs.join(', '),
-      why === undefined ? title : `${title} (${why})`,
-    ]);
-    for (const line of formatTable([{ title: 'NAME' }, { title: 'LABS' }, { title: 'STORY' }], rows)) this.log(line);
-    return all;
+    const { word } = (await this.parse(ScenarioList)).args;
+    const listed = summarizeScenarios().filter(({ folder, summary }) =>
+      [folder, summary.name, summary.title].some((text) => text.toLowerCase().includes(word?.toLowerCase() ?? '')),
+    );
+    if (listed.length === 0)
+      throw new CommandFailure(`no scenario matches "${word}". To see all, run: baton scenario list`, EXIT.usage);
+    const format = word === undefined ? scenarioOverviewText : scenarioTitlesText;
+    for (const line of format(listed, colorizerFor(process.stdout), terminalSize().width || LINE_WIDTH)) this.log(line);
+    return listed.map(({ summary }) => summary);
   }
 }

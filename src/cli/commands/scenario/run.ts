@@ -15,8 +15,15 @@ import {
   writeHtmlReports,
 } from '../../report-files.js';
 import { runInterruptible } from '../../interruption.js';
-import { timelineLineText, scenarioSummaryText, scenarioVerdictText } from '../../output/scenario-text.js';
+import { scenarioSummaryText, scenarioVerdictText } from '../../output/scenario-text.js';
 import { colorizerFor, type Colorizer } from '../../../render/text/colors.js';
+import { TimelinePrinter } from '../../output/scenario-timeline.js';
+
+interface RunFlags {
+  on: ScenarioBackendName;
+  quiet: boolean;
+  verbose: boolean;
+}
 
 export default class ScenarioRun extends BatonCommand {
   static override summary = 'Run failure scenarios in the simulator or in network namespaces, and check the results';
@@ -49,6 +56,7 @@ export default class ScenarioRun extends BatonCommand {
       helpValue: '<directory>',
     }),
     quiet: Flags.boolean({ char: 'q', description: 'Print only whether each scenario passed', default: false }),
+    verbose: Flags.boolean({ char: 'v', description: 'Also show the start-up', default: false }),
   };
 
   async run(): Promise<ScenarioReport[]> {
@@ -70,9 +78,7 @@ export default class ScenarioRun extends BatonCommand {
           if (signal.aborted) return false;
           const isOne = flags.times * scenarios.length === 1;
           const record = flags.record && (isOne ? flags.record : join(flags.record, `${scenario.name}-${round + 1}`));
-          reports.push(
-            await this.runAndPrint(scenario, flags.on, flags.quiet, paint, { signal, ...(record && { record }) }),
-          );
+          reports.push(await this.runAndPrint(scenario, flags, paint, { signal, ...(record && { record }) }));
         }
       }
       return true;
@@ -88,20 +94,18 @@ export default class ScenarioRun extends BatonCommand {
 
   private async runAndPrint(
     scenario: Scenario,
-    on: ScenarioBackendName,
-    quiet: boolean,
+    flags: RunFlags,
     paint: Colorizer,
     options: Pick<ScenarioRunOptions, 'signal' | 'record'>,
   ): Promise<ScenarioReport> {
-    const report = await this.runInLab(scenario, on, quiet, paint, options);
-    for (const line of scenarioVerdictText(report, paint, quiet)) this.log(line);
+    const report = await this.runInLab(scenario, flags, paint, options);
+    for (const line of scenarioVerdictText(report, paint, flags.quiet)) this.log(line);
     return report;
   }
 
   private async runInLab(
     scenario: Scenario,
-    on: ScenarioBackendName,
-    quiet: boolean,
+    { on, quiet, verbose }: RunFlags,
     paint: Colorizer,
     options: Pick<ScenarioRunOptions, 'signal' | 'record'>,
   ): Promise<ScenarioReport> {
@@ -113,9 +117,10 @@ export default class ScenarioRun extends BatonCommand {
     if (!quiet) this.log(paint.bold(`${scenario.name}: ${scenario.title} (${on})`));
     for (const { heading, lines } of conditionLists(runConditions(scenario, on)))
       this.logLines([`${heading}:`, ...lines.map((line) => `  ${line}`)].join('\n'));
-    return runScenario(scenario, lab, {
-      ...(quiet ? {} : { onLine: (line) => this.log(timelineLineText(line, paint)) }),
-      ...options,
-    });
+    if (quiet) return runScenario(scenario, lab, options);
+    const timeline = new TimelinePrinter(scenario, verbose, paint, (line) => this.log(line));
+    const report = await runScenario(scenario, lab, { onLine: (line) => timeline.print(line), ...options });
+    timeline.end(report.verdict);
+    return report;
   }
 }
