@@ -114,6 +114,11 @@ function clusterRequest(topic: string, verb: string, names: string[], values: Va
     throw new Error(
       `unknown command "${topic} ${verb}". The supported commands are: cluster run, halt; node run, halt, remove, fenced, unfence, lock, unlock; package start, move, halt, enable, disable, lock, unlock, clear`,
     );
+  const [, destination] = names;
+  if (ask === 'package-move' && destination !== undefined) {
+    if ((values.to ?? destination) !== destination) throw new Error('package move takes one destination');
+    return buildRequest(ask, names, { ...values, to: destination });
+  }
   return buildRequest(ask === 'cluster-halt' && values['keep-packages'] ? 'cluster-keep' : ask, names, values);
 }
 

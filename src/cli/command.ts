@@ -10,11 +10,12 @@ import { ClusterFileError } from '../config/problem.js';
 import type { RefusalCode } from '../core/request.js';
 import { DEFAULT_PATHS } from '../host/default-paths.js';
 import { StartupError } from '../host/startup-error.js';
+import { wrapWords } from '../render/text/wrap.js';
 import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
-import { repeatPathFlags } from './output/path-flags.js';
-import { unusualStartAdvice } from './setup/start-advice.js';
+import { repeatPathFlags, resolvePathFlags } from './output/path-flags.js';
+import { adviseOnSetup, isKeepalivedRunning, unusualStartAdvice } from './setup/start-advice.js';
 import { printLines } from './terminal.js';
 
 export { EXIT };
@@ -70,33 +71,66 @@ function isUsageError(error: unknown): error is Errors.CLIError {
   return error instanceof Errors.CLIError && error.oclif.exit === EXIT.usage;
 }
 
-/** Replaces the general advice of an error if it is wrong on a tie-breaker, in a container, or beside keepalived. */
-function fitAdviceToHost(error: Error): string {
-  const { message } = error;
+/** Replaces the general advice of an error if it is wrong on a new host, a tie-breaker, in a container, or beside keepalived. */
+async function fitAdviceToHost(error: Error, args: readonly string[]): Promise<string> {
+  const paths = resolvePathFlags(args);
   if (error instanceof NotRunning) {
-    const advice = unusualStartAdvice();
+    const setup = isKeepalivedRunning() ? null : await adviseOnSetup(paths.config, paths['state-dir']);
+    const advice = setup === null ? unusualStartAdvice() : `There is no configuration file ${paths.config}.\n${setup}`;
     if (advice !== null) return `${error.problem}\n${advice}`;
   }
-  const isDefaultFile = error instanceof ClusterFileError && error.file === DEFAULT_PATHS.config.preset;
-  if (isDefaultFile && isOnlyTieBreaker())
+  if (!(error instanceof ClusterFileError)) return error.message;
+  if (error.file === DEFAULT_PATHS.config.preset && isOnlyTieBreaker())
     return 'this host is a tie-breaker, which needs no configuration file. Run this command on a node.';
-  return message;
+  const setup = error.file === paths.config ? await adviseOnSetup(paths.config, paths['state-dir']) : null;
+  return setup === null
+    ? error.message
+    : `cannot read the configuration file ${error.file}: there is no such file\n${setup}`;
 }
 
-/**
- * Returns the message to print for an error. A usage error becomes two lines: oclif's message without its heading, and
- * a pointer to `--help`.
- */
-function formatErrorMessage(error: Error, id: string): string {
-  if (!isUsageError(error)) return fitAdviceToHost(error);
-  // oclif wraps the description of a missing argument, and indents the lines that continue it.
-  const found = error.message
-    .replace(/ *\n {3,}/g, ' ')
-    .split('\n')
-    .map((line) => line.trim());
+/** The part of oclif's parse errors that shows what was wrong. An invalid value ends the parser before it has an output. */
+interface ParseState {
+  input?: { args: Interfaces.ArgInput; flags: Interfaces.FlagInput; strict: boolean };
+  output?: {
+    args: Record<string, unknown>;
+    flags: Record<string, unknown>;
+    argv: unknown[];
+    nonExistentFlags: string[];
+  };
+}
+
+function classifyUsageError(error: Errors.CLIError): 'missing-argument' | 'misplaced-argument' | 'other' {
+  const { input, output } = (error as { parse?: ParseState }).parse ?? {};
+  if (!input || !output || output.nonExistentFlags.length > 0) return 'other';
+  const lacks = (wanted: Record<string, { required?: boolean }>, found: Record<string, unknown>): boolean =>
+    Object.entries(wanted).some(([name, { required }]) => required && found[name] === undefined);
+  if (input.strict && output.argv.length > Object.keys(input.args).length) return 'misplaced-argument';
+  if (lacks(input.args, output.args)) return 'missing-argument';
+  return lacks(input.flags, output.flags) ? 'misplaced-argument' : 'other';
+}
+
+/** The width that leaves room for the prefix of an error within 120 columns. */
+const ERROR_WIDTH = 112;
+
+/** Returns what is wrong with the command line, followed by an example, a corrected line or a pointer to `--help`. */
+async function describeUsageError(
+  error: Errors.CLIError,
+  id: string,
+  args: readonly string[],
+  config: Interfaces.Config,
+): Promise<string[]> {
+  const command = config.findCommand(id);
+  const kind = classifyUsageError(error);
+  const { describeMisplacedArguments, describeMissingArguments, usageAdvice } = await import('./slips/usage-errors.js');
+  if (command && kind === 'missing-argument') return describeMissingArguments(command);
+  if (command && kind === 'misplaced-argument') {
+    const { readSlipContext } = await import('./slips/context.js');
+    return describeMisplacedArguments(command, args, await readSlipContext(args, config.commands));
+  }
+  const found = error.message.split('\n').map((line) => line.trim());
   const relevant = found.filter((line) => line !== '' && !/^(The following error|See more help)/.test(line));
-  const text = relevant.join('; ').replaceAll(':; ', ': ').replaceAll('  ', ', ');
-  return `${text}\nFor usage, run: baton ${id.replaceAll(':', ' ')} --help`;
+  const text = relevant.join('; ').replaceAll(':; ', ': ');
+  return [...wrapWords(text, ERROR_WIDTH), usageAdvice(id.replaceAll(':', ' '))];
 }
 
 /** Escapes the command-line arguments that a message quotes, so that their line feeds do not split the message. */
@@ -155,7 +189,9 @@ export abstract class BatonCommand extends Command {
   protected override async catch(error: Interfaces.CommandError): Promise<unknown> {
     const known = exitCodeForError(error);
     if (known === null) return super.catch(error);
-    const message = formatErrorMessage(error, this.id ?? 'help');
+    const message = isUsageError(error)
+      ? (await describeUsageError(error, this.id ?? 'help', this.argv, this.config)).join('\n')
+      : await fitAdviceToHost(error, this.argv);
     const hasCode = error instanceof CommandFailure || error instanceof Refused || error instanceof NoDaemon;
     if (this.jsonEnabled()) this.logJson({ error: { message, exitCode: known, ...(hasCode && { code: error.code }) } });
     for (const line of escapeQuotedArguments(message, this.argv).split('\n')) this.logToStderr(`baton: ${line}`);

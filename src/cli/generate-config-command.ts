@@ -164,8 +164,13 @@ export abstract class GenerateConfigCommand extends BatonCommand {
       this.log(
         `wrote ${path}${replaceFileWithBackup(path, draft.text) ? `; the previous version was saved as ${path}.before` : ''}`,
       );
-    for (const note of draft.notes) this.logToStderr(`note: ${note}`);
+    this.logNotes(draft.notes);
     return { ...draft, written: path };
+  }
+
+  /** A note may continue with lines to paste into the file. */
+  protected logNotes(notes: readonly string[]): void {
+    for (const line of notes.flatMap((note) => `note: ${note}`.split('\n'))) this.logToStderr(line);
   }
 }
 

@@ -2,6 +2,7 @@
 import type { Control } from '../client/control.js';
 import { unknownNameMessage } from '../config/problem.js';
 import type { OperatorAnswer, OperatorRequest } from '../core/request.js';
+import { splitNodeAndNicInStatus, type NamedNic } from '../render/text/subject.js';
 import { EXIT, CommandFailure } from './command.js';
 
 export interface OperatorResult {
@@ -10,11 +11,17 @@ export interface OperatorResult {
 }
 
 /** Interprets the command arguments as either `NODE NIC` or just `NIC`. */
-export function parseNodeAndNicArgs(
-  first: string,
-  second: string | undefined,
-): { node: string | undefined; nic: string } {
+export function parseNodeAndNicArgs(first: string, second: string | undefined): NamedNic {
   return second === undefined ? { node: undefined, nic: first } : { node: first, nic: second };
+}
+
+/** Moves the node of an interface that is written as NODE.NIC or NODE/NIC to `node`. */
+export async function resolveNamedNic(control: Control, given: NamedNic): Promise<NamedNic> {
+  if (!/[./]/.test(given.nic)) return given;
+  const { node = given.node, nic } = splitNodeAndNicInStatus(given.nic, (await control.status()).status);
+  if (given.node !== undefined && given.node !== node)
+    throw new CommandFailure(`${given.nic} is not an interface of ${given.node}`, EXIT.usage);
+  return { node, nic };
 }
 
 /**

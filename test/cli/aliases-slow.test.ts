@@ -12,7 +12,7 @@ function baton(words: string): { status: number | null; stdout: string } {
   return spawnSync(process.execPath, ['bin/baton.js', ...words.split(' ')], { encoding: 'utf8', env });
 }
 
-test.each(['package stop web', 'node standby beta', 'node unstandby beta'])(
+test.each(['package stop web', 'node standby beta', 'node start beta', 'package move web beta'])(
   'the alias "baton %s" is accepted and tries to contact the daemon',
   (words) => expect(baton(words).status).toBe(3),
 );
@@ -25,16 +25,18 @@ test('each alias is registered on the right command', () => {
     'cluster:halt': { aliases: ['cluster:stop'] },
     'cluster:run': { aliases: ['cluster:start'] },
     'node:halt': { aliases: ['node:standby', 'node:drain'] },
-    'node:run': { aliases: ['node:unstandby', 'node:online'] },
+    'node:run': { aliases: ['node:unstandby', 'node:online', 'node:start'] },
     'package:halt': { aliases: ['package:stop'] },
     'package:move': { aliases: ['package:failover'] },
     'package:reset-failed': { aliases: ['package:cleanup'] },
   });
 });
 
-test('help lists the aliases and rollback', () => {
+test('help lists rollback, and each alias beside its command', () => {
   expect(baton('--help').stdout).toMatch(/^ {2}rollback /m);
-  expect(baton('node --help').stdout).toMatch(/^ {2}node standby /m);
+  const { stdout } = baton('node --help');
+  expect(stdout).toMatch(/^ {2}node halt \(standby, drain\) /m);
+  expect(stdout).not.toMatch(/^ {2}node standby /m);
 });
 
 test('shell completion offers the aliases and the filters', () => {

@@ -133,7 +133,7 @@ const plainCases: Case[] = [
     what: 'a missing required flag',
     args: ['link', 'switch'],
     code: 2,
-    stderr: /^baton: Missing required flag net\nbaton: For usage, run: baton link switch --help\n$/,
+    stderr: /^baton: link switch needs --net\nbaton: Run: baton link switch --net NETWORK --config .*\n$/,
   },
   {
     what: 'a non-numeric value for --last',
@@ -197,19 +197,19 @@ const plainCases: Case[] = [
     what: 'a missing package argument',
     args: ['package', 'move'],
     code: 2,
-    stderr: /^baton: Missing 1 required arg: name.*\nbaton: For usage, run: baton package move --help\n$/,
+    stderr: /^baton: package move needs NAME\nbaton: For example: baton package move web\n$/,
   },
   {
     what: 'a missing node argument',
     args: ['takeover'],
     code: 2,
-    stderr: /^baton: Missing 1 required arg: node.*\nbaton: For usage, run: baton takeover --help\n$/,
+    stderr: /^baton: takeover needs NODE\nbaton: For example: baton takeover beta\n$/,
   },
   {
     what: 'a missing argument whose description is longer than a line',
     args: ['why'],
     code: 2,
-    stderr: /^baton: Missing 1 required arg: subject[^;]*"arbiter" or "key"\n/,
+    stderr: /^baton: why needs SUBJECT\nbaton: For example: baton why web\n$/,
   },
   ...['package move web --to beta', 'node halt beta', 'cluster run', 'surrender', 'takeover beta'].map(
     (command): Case => ({

@@ -60,7 +60,7 @@ test.each(['import', 'why', 'package move'])(
       });
       expect(run.stdout + run.stderr).not.toContain('secret');
       expect(run.status).toBe(2);
-    } while (/Missing \d required arg/.test(run.stderr) && ++attempts < 50);
+    } while (/ needs [A-Z]/.test(run.stderr) && ++attempts < 50);
     expect(run.stderr).toContain('standard input has several lines');
   },
 );

@@ -13,6 +13,7 @@ import {
   nodeFlag,
   type GeneratedConfigResult,
 } from '../generate-config-command.js';
+import { chosenInterfaces } from '../setup/named-interfaces.js';
 
 export default class Discover extends GenerateConfigCommand {
   static override summary = "Generate a first configuration file from this host's network interfaces";
@@ -51,7 +52,7 @@ export default class Discover extends GenerateConfigCommand {
     const config = flags.config === DEFAULT_PATHS.config.preset ? '' : ` --config ${shellWord(flags.config)}`;
     const node = flags.node === hostname().split('.')[0] ? '' : ` --node ${shellWord(flags.node)}`;
     const cluster = flags.cluster === undefined ? '' : ` --cluster ${shellWord(flags.cluster)}`;
-    const wishes = { interfaces: flags.interface ?? [], addresses: (flags.address ?? []).map(requireAddress) };
+    const wishes = { interfaces: await chosenInterfaces(flags), addresses: (flags.address ?? []).map(requireAddress) };
     const nets = [
       ...wishes.addresses.map((address) => ` --address ${address}`),
       ...wishes.interfaces.map((name) => ` --interface ${shellWord(name)}`),

@@ -59,6 +59,7 @@ import { waitForStatus, waitUntilSettled } from '../setup/protection.js';
 import { withoutSilentGateways } from '../setup/silent-gateways.js';
 import { isKeepalivedRunning } from '../setup/start-advice.js';
 import { allOrNothing, isPathTaken, type UndoList } from '../setup/undo.js';
+import { chosenInterfaces, refuseInterfaceAsAddress } from '../setup/named-interfaces.js';
 
 type InitFlags = Interfaces.InferredFlags<typeof Init.flags & typeof Init.baseFlags>;
 
@@ -117,6 +118,7 @@ export default class Init extends GenerateConfigCommand {
 
   async run(): Promise<SetupResult> {
     const { argv, flags } = await this.parseEitherForm();
+    await refuseInterfaceAsAddress(argv);
     const self = localNodeOf(flags);
     const request: InitRequest = {
       self,
@@ -126,7 +128,7 @@ export default class Init extends GenerateConfigCommand {
       routers: (flags.gateway ?? []).map(parseGivenAddress),
       checks: (flags.check ?? []).map(parseCheckFlag),
       cluster: flags.cluster,
-      interfaces: flags.interface ?? [],
+      interfaces: await chosenInterfaces(flags),
     };
     const before = isPathTaken(self.config) ? readClusterText(self.config) : null;
     const draft = await (before === null ? this.draftNewFile(request) : this.draftRepetition(before, request));
@@ -134,7 +136,7 @@ export default class Init extends GenerateConfigCommand {
     if (draft.text !== before) await assertChecksAreLocal(cluster, self.name);
     for (const { text } of warnAboutArpInspection(cluster)) this.logToStderr(`warning: ${text}`);
     if (flags['dry-run']) return this.writeOrPrint(draft, null);
-    for (const note of draft.notes) this.logToStderr(`note: ${note}`);
+    this.logNotes(draft.notes);
     const wasRunning = (await readStatus(self)) !== null;
     // A container ends with its first process, and would take batond with it.
     const endsContainer = process.pid === 1;

@@ -44,6 +44,7 @@ import { RemoteShell } from '../remote-shell.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { isKeepalivedRunning, startClusterAdvice } from '../setup/start-advice.js';
 import { retireTieBreaker } from '../setup/tie-breaker-retirement.js';
+import { chosenInterfaces } from '../setup/named-interfaces.js';
 
 type JoinFlags = Interfaces.InferredFlags<typeof Join.flags & typeof Join.baseFlags>;
 
@@ -152,7 +153,7 @@ export default class Join extends GenerateConfigCommand {
     const starts = !flags['no-start'];
     const log = (line: string): void => this.log(line);
     if (serves) {
-      for (const line of draft.notes.flatMap((note) => `note: ${note}`.split('\n'))) this.logToStderr(line);
+      this.logNotes(draft.notes);
       await joinAndServe({
         remote: node,
         remoteFile,
@@ -191,7 +192,8 @@ export default class Join extends GenerateConfigCommand {
   }
 
   private async draftWithNode(text: string, cluster: Cluster, flags: JoinFlags): Promise<ConfigDraft> {
-    const { node, interface: interfaces = [], standby: wantsStandby } = flags;
+    const { node, standby: wantsStandby } = flags;
+    const interfaces = await chosenInterfaces(flags);
     const peers = cluster.nodes.flatMap(({ name }) => ownAddresses(cluster, name));
     const known = await matchUnaddressedNets(cluster, interfaces);
     const also = [...known.keys()];

@@ -8,6 +8,8 @@ import { colorizerFor } from '../../render/text/colors.js';
 import { formatWhatIfPrediction } from '../output/prediction-text.js';
 import { SimulationProgress } from '../simulation-progress.js';
 import { FaultAnalysisCommand } from '../fault-analysis-command.js';
+import { splitNodeAndNic } from '../../render/text/subject.js';
+import type { WhatIfClusterInput } from '../../simulation/what-if/situation.js';
 
 export default class WhatIf extends FaultAnalysisCommand {
   static override summary = 'Predict what would happen to the cluster after one or more faults';
@@ -41,9 +43,10 @@ export default class WhatIf extends FaultAnalysisCommand {
 
   async run(): Promise<FaultImpactPrediction> {
     const { argv, flags } = await this.parse(WhatIf);
-    const faults = this.faults(argv as string[], flags.at);
+    const written = this.faults(argv as string[], flags.at);
     await checkWritable(flags.html);
     const situation = await this.situation(flags);
+    const faults = written.map(({ at, fault }) => ({ at, fault: withDottedInterfaces(fault, situation) }));
     const { predictFaultImpact: predict } = await import('../../simulation/what-if/prediction.js');
     const progress = new SimulationProgress(this.jsonEnabled());
     const prediction = await this.runCancelable((signal) =>
@@ -84,13 +87,24 @@ export default class WhatIf extends FaultAnalysisCommand {
   }
 }
 
+/** Rewrites NODE/NIC to the NODE.NIC of a fault. The name of a switch or a trunk may contain a slash too. */
+function withDottedInterfaces(fault: string, { cluster, wiring }: WhatIfClusterInput): string {
+  const nodes = cluster.nodes.map(({ name }) => name);
+  const otherNames = [...Object.keys(wiring.switches), ...Object.values(wiring.trunks).flat()];
+  return fault.replace(/\S+/g, (word) => {
+    const { node, nic } = splitNodeAndNic(word, nodes, otherNames);
+    return node === undefined ? word : `${node}.${nic}`;
+  });
+}
+
 /**
  * Returns whether the text parses as a fault. This lets the command accept a fault without quotes, even if a node is
  * named like a fault, as in `kill arbiter-off`.
  */
 function isFault(text: string): boolean {
   try {
-    splitFaultLine(text).forEach((fault) => parseFault(fault));
+    // An interface may still be written as NODE/NIC here.
+    splitFaultLine(text).forEach((fault) => parseFault(fault.replace(/(?<= [\w-]+)\/(?=[^\s/]+(?: |$))/, '.')));
     return true;
   } catch {
     return false;

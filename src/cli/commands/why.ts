@@ -22,6 +22,7 @@ import {
   resolveOwnNicName,
   resolveVirtualIpToPackageName,
 } from '../../render/text/subject.js';
+import { describeMissingArbiter, normalizeSubject } from '../why-subject.js';
 
 /**
  * The maximum number of decisions to show, and of event log lines from before batond started. More would push the
@@ -58,7 +59,7 @@ export default class Why extends BatonCommand {
   static override args = {
     subject: Args.string({
       description:
-        'Name of a package, node, network, interface or bond port (NIC or NODE/NIC), a virtual IP, or the word "arbiter" or "key"',
+        'Name of a package, node, network, interface or bond port (NIC or NODE/NIC), an address, or the word "arbiter" or "key"',
       required: true,
     }),
   };
@@ -73,16 +74,17 @@ export default class Why extends BatonCommand {
   async run(): Promise<Explanation> {
     const { args, flags } = await this.parse(Why);
     const paint = colorizerFor(process.stdout);
-    const { daemon, journal } = await this.withDaemon(flags['run-dir'], async (control) => ({
-      daemon: await control.status(),
-      journal: await control.journal(),
-    }));
+    const { daemon, journal, named } = await this.withDaemon(flags['run-dir'], async (control) => {
+      const daemon = await control.status();
+      const named = await normalizeSubject(args.subject, daemon.status, control);
+      return { daemon, named, journal: await control.journal() };
+    });
     const { status } = daemon;
-    const views = findBondPort(args.subject, status);
+    const views = findBondPort(named, status);
     const [port] = views;
     if (port) for (const line of portDetailText(views, status, paint)) this.log(line);
     if (port && port.node !== status.node) return { subject: args.subject, avoided: [], decisions: [], earlier: [] };
-    const subject = port?.nic ?? resolveVirtualIpToPackageName(resolveOwnNicName(args.subject, status), status);
+    const subject = port?.nic ?? resolveVirtualIpToPackageName(resolveOwnNicName(named, status), status);
     const remote = findPeerNic(subject, status);
     if (remote !== null) {
       for (const line of peerNicDetailText(remote.peer, remote.nic, status, paint)) this.log(line);
@@ -110,7 +112,12 @@ export default class Why extends BatonCommand {
     const events = eventsAboutSubject(subject, status, journal).filter(({ time }) => Date.parse(time) < until);
     const earlier = events.slice(-MAX_LINES_SHOWN);
     if (decisions.length === 0 && earlier.length === 0 && !known.includes(subject)) {
-      throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
+      const missing =
+        subject === 'arbiter'
+          ? await this.withDaemon(flags['run-dir'], (it) => describeMissingArbiter(status, it))
+          : null;
+      const message = missing ?? unknownNameMessage('package, node, interface or network', subject, known);
+      throw new CommandFailure(message, EXIT.usage);
     }
     if (nic !== undefined) for (const line of nicDetailText(nic, status, paint, flags.verbose)) this.log(line);
     const isNetwork = networkNames(status).includes(subject);

@@ -4,6 +4,7 @@
  */
 import { pingTargetsOf } from '../../core/configured/routed.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
+import { splitNodeAndNic } from '../../render/text/subject.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { HostNic } from '../../host/host.js';
 import { EXIT, CommandFailure } from '../command.js';
@@ -63,9 +64,10 @@ export function planPingTests(
   self: ClusterNode,
   host: readonly HostNic[],
   carriers: Readonly<Record<string, string | undefined>>,
-  { net: only, nic: chosen, size, count }: PingTestOptions,
+  { net: only, nic: named, size, count }: PingTestOptions,
 ): PingTest[] {
   const nics = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
+  const chosen = named === undefined ? undefined : splitNodeAndNic(named, [self.name], nics).nic;
   if (chosen !== undefined && !nics.includes(chosen))
     throw new CommandFailure(unknownNameMessage(`interface of ${self.name}`, chosen, nics), EXIT.usage);
   return self.nets.flatMap((mine) => {

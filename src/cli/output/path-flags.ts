@@ -22,10 +22,22 @@ const SUGGESTION = new RegExp(
 );
 const IGNORES_PATHS = /^baton (?:scenario|demo|schema)\b| --help\b/;
 
+function parsePathFlags(args: readonly string[]): Partial<Record<string, string | boolean>> {
+  const options = Object.fromEntries(PATH_FLAGS.map((name) => [name, { type: 'string' } as const]));
+  return parseArgs({ args: [...args], options, strict: false }).values;
+}
+
+/** Returns the paths that a command line selects, even if the rest of it is invalid. */
+export function resolvePathFlags(args: readonly string[]): Record<PathFlag, string> {
+  const values = parsePathFlags(args);
+  const path = (name: PathFlag): string =>
+    resolvePathOption(name, typeof values[name] === 'string' ? values[name] : undefined);
+  return { config: path('config'), 'run-dir': path('run-dir'), 'state-dir': path('state-dir') };
+}
+
 /** Returns a function that adds the path flags of the command line `args` to the suggestions in a line of text. */
 export function repeatPathFlags(args: readonly string[]): (line: string) => string {
-  const options = Object.fromEntries(PATH_FLAGS.map((name) => [name, { type: 'string' } as const]));
-  const { values } = parseArgs({ args: [...args], options, strict: false });
+  const values = parsePathFlags(args);
   const given = PATH_FLAGS.flatMap((name) => {
     const path = values[name];
     return typeof path === 'string' && path !== resolvePathOption(name, undefined) ? { name, path } : [];

@@ -223,10 +223,9 @@ async function activate(node: RemoteNode, started: boolean, log: Log): Promise<b
     log('The running cluster already uses this tie-breaker.');
     return true;
   }
-  const problems = whyConfigPlanIsBlocked(plan);
-  if (!started && problems.length > 0) {
-    for (const problem of problems) log(problem);
-    log(`When the tie-breaker is running, run this command again, or run "baton apply" on ${node.host}.`);
+  if (!started && whyConfigPlanIsBlocked(plan).length > 0) {
+    // The nodes cannot reach the tie-breaker yet, and their advice would be to set it up with this very command.
+    log(`The cluster does not use the tie-breaker yet. When it is running, run on ${node.host}: baton apply`);
     return false;
   }
   const otherEdits = describeOtherEdits(node, plan, ['quorum']);

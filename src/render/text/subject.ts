@@ -33,6 +33,23 @@ export function resolveVirtualIpToPackageName(token: string, { packages }: NodeS
   return packages.find(({ addresses }) => addresses.includes(address))?.name ?? token;
 }
 
+export interface NamedNic {
+  node: string | undefined;
+  nic: string;
+}
+
+/** Splits NODE.NIC or NODE/NIC. One of `plainNames`, such as the VLAN `eth0.100`, is never split. */
+export function splitNodeAndNic(word: string, nodes: readonly string[], plainNames: readonly string[]): NamedNic {
+  const [, node = '', nic = ''] = /^([^./]+)[./](.+)$/.exec(word) ?? [];
+  return nodes.includes(node) && !plainNames.includes(word) ? { node, nic } : { node: undefined, nic: word };
+}
+
+export function splitNodeAndNicInStatus(word: string, status: NodeStatus): NamedNic {
+  const nodes = [status.node, ...status.peers.map(({ node }) => node)];
+  const ports = portsOfNode(status, status.node).map(({ nic }) => nic);
+  return splitNodeAndNic(word, nodes, [...status.nics.map(({ name }) => name), ...ports]);
+}
+
 /** Returns the plain name of a NIC of this node that is written as NODE/NIC, or else the word itself. */
 export function resolveOwnNicName(token: string, { node, nics }: NodeStatus): string {
   return nics.find(({ name }) => token === `${node}/${name}`)?.name ?? token;

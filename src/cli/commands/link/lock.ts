@@ -1,7 +1,12 @@
 import { Args } from '@oclif/core';
 import { BatonCommand } from '../../command.js';
 import { lockFlags, parseLockFlags } from '../../lock-flags.js';
-import { parseNodeAndNicArgs, sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
+import {
+  parseNodeAndNicArgs,
+  resolveNamedNic,
+  sendOperatorRequest,
+  type OperatorResult,
+} from '../../operator-request.js';
 
 export default class LinkLock extends BatonCommand {
   static override summary = 'Exclude an interface from automatic failover';
@@ -24,9 +29,11 @@ export default class LinkLock extends BatonCommand {
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(LinkLock);
-    const { node, nic } = parseNodeAndNicArgs(args.node, args.nic);
-    const request = { ask: 'link-lock' as const, nic, ...parseLockFlags(flags) };
-    const done = await this.withDaemon(flags['run-dir'], (control) => sendOperatorRequest(control, node, request));
+    const lock = parseLockFlags(flags);
+    const done = await this.withDaemon(flags['run-dir'], async (control) => {
+      const { node, nic } = await resolveNamedNic(control, parseNodeAndNicArgs(args.node, args.nic));
+      return sendOperatorRequest(control, node, { ask: 'link-lock', nic, ...lock });
+    });
     this.log(done.text);
     return done;
   }

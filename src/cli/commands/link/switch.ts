@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { BatonCommand } from '../../command.js';
-import { sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
+import { resolveNamedNic, sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
 
 export default class LinkSwitch extends BatonCommand {
   static override summary = "Move a network's addresses to another interface of this node";
@@ -22,8 +22,12 @@ export default class LinkSwitch extends BatonCommand {
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(LinkSwitch);
     const { net, to } = flags;
-    const request = { ask: 'link-switch' as const, net, ...(to === undefined ? {} : { to }), dryRun: flags['dry-run'] };
-    const done = await this.withDaemon(flags['run-dir'], (control) => sendOperatorRequest(control, args.node, request));
+    const request = { ask: 'link-switch' as const, net, dryRun: flags['dry-run'] };
+    const done = await this.withDaemon(flags['run-dir'], async (control) => {
+      if (to === undefined) return sendOperatorRequest(control, args.node, request);
+      const { node, nic } = await resolveNamedNic(control, { node: args.node, nic: to });
+      return sendOperatorRequest(control, node, { ...request, to: nic });
+    });
     this.log(done.text);
     return done;
   }

@@ -1,6 +1,11 @@
 import { Args, Flags } from '@oclif/core';
 import { BatonCommand } from '../../command.js';
-import { parseNodeAndNicArgs, sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
+import {
+  parseNodeAndNicArgs,
+  resolveNamedNic,
+  sendOperatorRequest,
+  type OperatorResult,
+} from '../../operator-request.js';
 
 export default class LinkUnlock extends BatonCommand {
   static override summary = 'Include a locked interface in automatic failover again';
@@ -23,9 +28,10 @@ export default class LinkUnlock extends BatonCommand {
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(LinkUnlock);
-    const { node, nic } = parseNodeAndNicArgs(args.node, args.nic);
-    const request = { ask: 'link-unlock' as const, nic, dryRun: flags['dry-run'] };
-    const done = await this.withDaemon(flags['run-dir'], (control) => sendOperatorRequest(control, node, request));
+    const done = await this.withDaemon(flags['run-dir'], async (control) => {
+      const { node, nic } = await resolveNamedNic(control, parseNodeAndNicArgs(args.node, args.nic));
+      return sendOperatorRequest(control, node, { ask: 'link-unlock', nic, dryRun: flags['dry-run'] });
+    });
     this.log(done.text);
     return done;
   }

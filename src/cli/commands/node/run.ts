@@ -5,7 +5,7 @@ import type { OperatorResult } from '../../operator-request.js';
 
 export default class NodeRun extends ClusterOperationCommand {
   static override summary = 'Return a node to service after "baton node halt" or "baton node remove"';
-  static override aliases = ['node:unstandby', 'node:online'];
+  static override aliases = ['node:unstandby', 'node:online', 'node:start'];
   static override examples = ['<%= config.bin %> <%= command.id %> beta'];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'Name of the node', required: true }) };

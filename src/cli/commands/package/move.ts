@@ -1,5 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { ClusterOperationCommand, dryRunFlag, forceMoveFlag } from '../../cluster-command.js';
+import { CommandFailure, EXIT } from '../../command.js';
 import { yesFlag } from '../../confirmation.js';
 import type { OperatorResult } from '../../operator-request.js';
 
@@ -15,12 +16,14 @@ export default class PackageMove extends ClusterOperationCommand {
     '<%= config.bin %> <%= command.id %> web --to beta --end-drain',
   ];
   static override enableJsonFlag = true;
-  static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
+  static override args = {
+    name: Args.string({ description: 'Name of the package', required: true }),
+    node: Args.string({ description: 'Same as --to' }),
+  };
   static override flags = {
     to: Flags.string({ description: 'Node to move the package to (default: the best available node)' }),
     'end-drain': Flags.boolean({
       description: 'Reset the connections that are or would be draining, also if the package is already on that node',
-      dependsOn: ['to'],
     }),
     ...forceMoveFlag,
     ...yesFlag,
@@ -29,7 +32,12 @@ export default class PackageMove extends ClusterOperationCommand {
 
   async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageMove);
-    const to = flags.to === undefined ? {} : { to: flags.to };
+    const node = flags.to ?? args.node;
+    if (args.node !== undefined && args.node !== node)
+      throw new CommandFailure(`package move takes one destination, but found ${args.node} and ${node}`, EXIT.usage);
+    if (flags['end-drain'] && node === undefined)
+      throw new CommandFailure('--end-drain needs a destination. Add --to NODE.', EXIT.usage);
+    const to = node === undefined ? {} : { to: node };
     const request = {
       ask: 'package-move',
       package: args.name,

@@ -34,6 +34,7 @@ import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { maxMoveDelayFromDrainsMs } from '../planned-moves/relayed-move.js';
 import type { ClusterSnapshot, Refusal, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
+import { explainConfusedName } from './confused-names.js';
 
 /** How long an answer is kept, so that a resent request gets the same answer. */
 const ANSWER_RETENTION_MS: Ms = 30_000;
@@ -80,7 +81,9 @@ export function unknownNameInRequest(
   const name = 'package' in request ? request.package : undefined;
   const node = 'node' in request ? request.node : undefined;
   const to = 'to' in request ? request.to : undefined;
-  return unknown('package', name, packages) ?? unknown('node', node, nodes) ?? unknown('node', to, nodes);
+  const problem = unknown('package', name, packages) ?? unknown('node', node, nodes) ?? unknown('node', to, nodes);
+  if (problem === null) return null;
+  return [problem, ...explainConfusedName({ packages, nodes }, request, { name, node, to })].join('\n');
 }
 
 export function taskKey(node: string, incarnation: string, id: number): string {
