@@ -4,6 +4,7 @@
  */
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { runCommandInSandbox } from './run-once.js';
+import { isRecord } from '../../src/core/base/guards.js';
 
 export interface AgentParameter {
   name: string;
@@ -53,9 +54,6 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 
 type Fields = Record<string, unknown>;
-
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const parser = new XMLParser({
   ignoreAttributes: false,

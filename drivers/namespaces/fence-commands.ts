@@ -9,7 +9,7 @@ import type { FenceFault, Scenario } from '../scenario/scenario.js';
 import { labCommandDirectory } from './names.js';
 import type { UndoFault, LabNetwork } from './wire-faults.js';
 import { hostCables } from './wiring.js';
-import { isRecord } from '../../src/core/wire/json-part.js';
+import { isRecord } from '../../src/core/base/guards.js';
 
 type FencePlan = Scenario['topology']['fences'][string];
 

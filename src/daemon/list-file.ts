@@ -5,6 +5,7 @@ import { STORED_FORMAT } from '../config/reading/stored-format.js';
 import { replaceFile } from '../config/replace-file.js';
 import type { KnownDefaultRoute } from '../core/input.js';
 import { assertKnownFormat } from '../host/startup-error.js';
+import { isText } from '../core/base/guards.js';
 
 interface ListFormat<Item> {
   file: string;
@@ -12,8 +13,6 @@ interface ListFormat<Item> {
   field: string;
   isItem: (value: unknown) => value is Item;
 }
-
-const isText = (value: unknown): value is string => typeof value === 'string';
 
 /** Those of the node's addresses that came from a lease. */
 export const LEASED_ADDRESSES: ListFormat<string> = { file: 'leased.json', field: 'addresses', isItem: isText };

@@ -3,9 +3,9 @@ import type { Expectation, Scenario } from '../../drivers/scenario/scenario.js';
 import type { ConfigFinding, ConfigKeyPath } from '../config/problem.js';
 import { EVENT_CATALOG } from '../core/event-catalog.js';
 import { formatIp, parseIp } from '../core/wire/ip.js';
-import { isRecord } from '../core/wire/json-part.js';
 import { CATALOG } from '../render/alarm/catalog.js';
 import { describeUnknownName, whyUnknownInterface } from './known-names.js';
+import { isRecord } from '../core/base/guards.js';
 
 type Kind = 'node' | 'package' | 'address' | 'alarm' | 'event';
 

@@ -23,7 +23,6 @@ import {
   type NamedClusterScenario,
 } from './named-cluster.js';
 import { FaultError } from './what-if/fault-error.js';
-import { isRecord } from '../core/wire/json-part.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { FileLimitError } from '../config/reading/bounded-file.js';
@@ -32,6 +31,7 @@ import { findStepFiles } from './step-files.js';
 import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { withResolvedFaults } from './fault-names.js';
 import { findIncludedFile, listScenarios, PROSE_KEYS, scenarioDirectory } from './included-scenarios.js';
+import { isRecord } from '../core/base/guards.js';
 
 export { listScenarios };
 

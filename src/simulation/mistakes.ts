@@ -3,12 +3,12 @@ import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layo
 import { unknownNameMessage } from '../config/problem.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
-import { isRecord } from '../core/wire/json-part.js';
 import { interfacesOf } from '../../drivers/scenario/implied-vlans.js';
 import { parsedCluster } from '../../drivers/scenario/parsed-cluster.js';
 import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
 import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
 import { describeUnknownName, whyUnknownInterface } from './known-names.js';
+import { isRecord } from '../core/base/guards.js';
 
 export interface ScenarioMistake {
   /** The path of keys to the error in the scenario file. */

@@ -83,9 +83,9 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/daemon-run/stopping.ts',
-        find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = primaryNicNames(env.self);',
+        find: '  const { addresses, neighbours, groups } = state.ownedResources;\n  const homes = primaryNicNames(env.self);',
         replace:
-          '  const { neighbours, groups } = state.ledger;\n  const addresses = Object.values(env.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
+          '  const { neighbours, groups } = state.ownedResources;\n  const addresses = Object.values(env.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
       },
     ],
     caughtBy: ['S6', 'S3', 'S7'],

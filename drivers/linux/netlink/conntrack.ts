@@ -16,7 +16,7 @@ import {
   decodeMessages,
   decodeNetlinkError,
   encodeMessage,
-  nestedAttribute,
+  nest,
   NLA_F_NESTED,
   NLM_F_ACK,
   NLM_F_CREATE,
@@ -326,8 +326,6 @@ function decodeTuple(value: Buffer): { tuple: Tuple; protocol: number; zone: num
 function reversed({ source, sourcePort, destination, destinationPort }: Tuple): Tuple {
   return { source: destination, sourcePort: destinationPort, destination: source, destinationPort: sourcePort };
 }
-
-const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
 const encodeFamily = (key: ConnectionKey): Uint8Array =>
   Uint8Array.of(localAddressKey(key).length === 4 ? AF.inet : AF.inet6, 0, 0, 0);

@@ -135,6 +135,11 @@ export function nestedAttribute(type: number, inner: readonly Uint8Array[]): Buf
   return attribute(type, Buffer.concat(inner));
 }
 
+/** Like `nestedAttribute`, but with the flag that the netfilter subsystems require. */
+export function nest(type: number, inner: readonly Uint8Array[]): Buffer {
+  return nestedAttribute(type | NLA_F_NESTED, inner);
+}
+
 /** Decodes the attributes from offset `start` up to the first malformed one. */
 export function decodeAttributes(bytes: Buffer, start = 0): NetlinkAttribute[] {
   const found: NetlinkAttribute[] = [];

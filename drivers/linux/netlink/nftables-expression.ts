@@ -13,8 +13,7 @@ import {
   attributeMap,
   attributeString,
   decodeAttributes,
-  nestedAttribute,
-  NLA_F_NESTED,
+  nest,
 } from './message.js';
 
 export interface NftPayloadField {
@@ -103,8 +102,6 @@ const VERDICT = { drop: 0, accept: 1, jump: -3, goto: -4, return: -5 } as const;
 /** The item of a set's user data that gives the byte order of its keys. See libnftnl's udata.h. */
 const UDATA_KEY_BYTE_ORDER = 0;
 const HOST_ENDIAN = 1;
-
-const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
 const dataValue = (type: number, hex: string): Buffer =>
   nest(type, [attribute(NFTA_DATA.value, Buffer.from(hex, 'hex'))]);

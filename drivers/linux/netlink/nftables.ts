@@ -11,8 +11,7 @@ import {
   attributeMap,
   attributeString,
   decodeAttributes,
-  nestedAttribute,
-  NLA_F_NESTED,
+  nest,
   NLM_F_APPEND,
   NLM_F_CREATE,
 } from './message.js';
@@ -137,8 +136,6 @@ export interface DumpedSetElement {
   /** The value of the element's counter, if it has one. */
   packets?: number;
 }
-
-const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
 export function encodeNfgenmsg(family: number, resource = 0): Buffer {
   const bytes = Buffer.from([family, 0, 0, 0]);

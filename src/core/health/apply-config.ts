@@ -17,6 +17,7 @@ import { retainConfiguredQuality } from './quality/quality.js';
 import { initialState } from './initial-state.js';
 import { nicKey, type HealthContext, type HealthState } from './state.js';
 import { findPackage } from '../base/lookup.js';
+import { restartWindow } from './poller/window.js';
 
 /** Migrates the health state from the configuration `before` to the new one, which is already in `context.env`. */
 export function applyConfig(context: HealthContext, before: Cluster): void {
@@ -106,7 +107,11 @@ function restartNetEvaluation({ state, now }: HealthContext, net: NetState, know
   if (known.targetMacs) net.targetMacs = known.targetMacs;
   net.unsettled = known.unsettled;
   if (net.nics.includes(known.poller)) net.poller = known.poller;
-  for (const nic of net.nics) Object.assign(state.nics[nic]!, { windowFrom: now, expects: {} });
+  for (const name of net.nics) {
+    const nic = state.nics[name]!;
+    restartWindow(nic, now);
+    nic.expects = {};
+  }
 }
 
 function migrateChecks({ env, state }: HealthContext, { checks }: HealthState, before: Cluster): void {
@@ -117,7 +122,7 @@ function migrateChecks({ env, state }: HealthContext, { checks }: HealthState, b
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
     for (const key of nodes.map((node) => nicKey(node, name))) {
-      if (key in known.told) checks.told[key] = known.told[key]!;
+      if (key in known.peerResults) checks.peerResults[key] = known.peerResults[key]!;
       if (known.neverPassed?.[key] !== undefined) (checks.neverPassed ??= {})[key] = known.neverPassed[key];
     }
   }

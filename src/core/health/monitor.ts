@@ -78,7 +78,7 @@ import { capPingTargetMissCounts } from './targets/contact.js';
 import { LARGE_PING_ID } from './targets/large-pings.js';
 import { followUpTargetReply } from './targets/probes.js';
 import { recordTargetReply, readTargetReply } from './targets/target.js';
-import { fullPollIntervalMs } from './poller/window.js';
+import { restartWindow, fullPollIntervalMs } from './poller/window.js';
 import { batchIntervalMs } from '../base/batching.js';
 
 export type { NicHealthVerdict } from './interfaces/nic-state.js';
@@ -455,7 +455,7 @@ function handleStall(context: HealthContextWithoutActions): void {
     postponeExpectedPolls(context, net);
     for (const name of net.nics) {
       const nic = state.nics[name]!;
-      nic.windowFrom = now;
+      restartWindow(nic, now);
       capPingTargetMissCounts(nic);
     }
   }

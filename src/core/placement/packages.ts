@@ -83,7 +83,7 @@ export function initialState(_env: NodeEnvironment, now: Ms): PackagesState {
     alarms: {},
     decisions: [],
     lookedAt: NEVER,
-    rest: null,
+    lastInputs: null,
     dueAt: FAR_FUTURE,
   };
 }
@@ -116,7 +116,7 @@ export function applyConfig(env: NodeEnvironment, state: PackagesState, before: 
   retainEntries(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
   retainEntries(state.tasks, (_, { answer }) => answer !== null);
   if (state.leaving) state.leaving.packages = state.leaving.packages.filter((name) => packages.includes(name));
-  state.rest = null;
+  state.lastInputs = null;
   state.lookedAt = NEVER;
 }
 
@@ -152,7 +152,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   state.dueAt = Math.min(pendingRequestsDeadline(context), timers.dueAt, isBusy ? now + heartbeatMs : FAR_FUTURE);
   // Remember this evaluation's inputs, so that later evaluations can be skipped while they are unchanged. Do not do so
   // after a proposal or an operator request, because both need another evaluation.
-  state.rest =
+  state.lastInputs =
     wasIdle && membership.clusterState(membershipState) === document ? capturePlacementInputs(context) : null;
 }
 

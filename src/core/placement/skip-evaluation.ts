@@ -27,15 +27,15 @@ export function hasNoPendingWork({ leaving, asked, tasks, warnings }: PackagesSt
 
 export function mayCoordinatorSkipPlacement(context: PlacementInputContext, input: Input): boolean {
   const { env, state, now, membershipEvaluated } = context;
-  const { rest } = state;
-  if (rest === null || now >= state.dueAt || !hasNoPendingWork(state) || !isCoordinator(context)) return false;
+  const { lastInputs } = state;
+  if (lastInputs === null || now >= state.dueAt || !hasNoPendingWork(state) || !isCoordinator(context)) return false;
   for (const { parts } of env.heard)
     for (const { kind } of parts) if (kind === PART_KIND.request || kind === PART_KIND.outcome) return false;
-  if (membershipEvaluated || env.heard.length > 0 || now >= rest.steadyUntil || now >= rest.until)
+  if (membershipEvaluated || env.heard.length > 0 || now >= lastInputs.steadyUntil || now >= lastInputs.until)
     return arePlacementInputsUnchanged(context);
   // The timers of other stages fire often, so their effects wait for the end of the pause or for the next heartbeat.
   const isPaused = now - state.lookedAt < ALARMS_ONLY_FACTOR * batchIntervalMs(env.cluster);
-  return (input.kind === 'woke' && isPaused) || isDeepEqual(rest.own, ownFacts(context));
+  return (input.kind === 'woke' && isPaused) || isDeepEqual(lastInputs.own, ownFacts(context));
 }
 
 /** An evaluation that can only update the alarms waits this many times as long as one that may move a package. */
@@ -57,7 +57,7 @@ export function postponeIfTooSoon(
     state.pausedSince = now;
     return false;
   }
-  state.rest = null;
+  state.lastInputs = null;
   state.dueAt = allowedAt;
   return true;
 }
@@ -65,9 +65,10 @@ export function postponeIfTooSoon(
 /** Returns whether all inputs of the placement decision are the same as in the last evaluation. */
 export function arePlacementInputsUnchanged(context: PlacementStageContext): boolean {
   const { env, state, now } = context;
-  const { rest } = state;
-  if (rest === null || now >= rest.until || !isDeepEqual(rest.all, clusterFacts(context))) return false;
-  rest.steadyUntil = membership.membershipUnchangedUntil(env, context.membership, now);
+  const { lastInputs } = state;
+  if (lastInputs === null || now >= lastInputs.until || !isDeepEqual(lastInputs.all, clusterFacts(context)))
+    return false;
+  lastInputs.steadyUntil = membership.membershipUnchangedUntil(env, context.membership, now);
   state.lookedAt = now;
   return true;
 }

@@ -211,7 +211,7 @@ export interface PackagesState {
    * The inputs of the last evaluation, which let the next be skipped while they are unchanged. It is null if an
    * evaluation is required.
    */
-  rest: LastPlacementInputs | null;
+  lastInputs: LastPlacementInputs | null;
   dueAt: Ms;
 }
 

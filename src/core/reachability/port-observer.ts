@@ -50,7 +50,11 @@ function observations(context: ReachabilityContext, probed: ProbedPackage, port:
     if (port.protocol === 'udp' && check !== null)
       return { node, check, result: check.result === 'passes' || check.result === 'fails' ? check.result : 'pending' };
     if (!mayConnect(probed, port) || !membership.peers[node]?.abilities.observesPorts) return [];
-    return { node, check, result: port.told[node]?.tag === active.tag ? port.told[node].connection : 'pending' };
+    return {
+      node,
+      check,
+      result: port.peerResults[node]?.tag === active.tag ? port.peerResults[node].connection : 'pending',
+    };
   });
 }
 

@@ -89,7 +89,7 @@ export function publishPorts({ env, state, health }: ReachabilityContext): void 
 export function forgetPortReports({ state, now }: ReachabilityContext, node: string): void {
   delete state.portReporters[node];
   for (const { clients } of Object.values(state.packages)) {
-    for (const { told } of Object.values(clients.ports)) delete told[node];
+    for (const { peerResults } of Object.values(clients.ports)) delete peerResults[node];
     clients.dueAt = now;
   }
 }
@@ -128,9 +128,9 @@ function readEntry(context: ReachabilityContext, node: string, entry: PortReport
     port = notePort(clients, named, now);
     state.isWatchStale = true;
   }
-  const before = port?.told[node];
+  const before = port?.peerResults[node];
   if (!port || isDeepEqual(entry, before)) return;
-  port.told[node] = entry;
+  port.peerResults[node] = entry;
   if (entry.isProven && (entry.isActive || !port.isProven)) port.hadListener = entry.hadListener;
   port.isProven ||= entry.isProven;
   port.hasBaseline ||= entry.hasBaseline;

@@ -99,7 +99,7 @@ export interface PortState extends ServicePort {
   totals: PortTotals;
   connections: OwnConnections;
   /** The last entry from each peer. */
-  told: Record<string, PortReportEntry>;
+  peerResults: Record<string, PortReportEntry>;
   /** It is null while the package is active nowhere, or on a node that reports no ports. */
   view: PortView | null;
   /** The last failure. It stands through a move and a restart, until there is new evidence. */
@@ -182,7 +182,7 @@ export function newPort(port: ServicePort, origin: PortState['origin'], now: Ms)
     counts: freshCounts(),
     totals: { attempts: 0, answered: 0 },
     connections: freshConnections(now),
-    told: {},
+    peerResults: {},
     view: null,
     failure: null,
     expected: null,
@@ -235,8 +235,10 @@ export function notePort({ ports }: PackageClients, port: ServicePort, now: Ms):
   return (ports[portKey(port)] = newPort(port, 'observed', now));
 }
 
-export function isListenerMissing({ isListening, told }: PortState, node: string, self: string): boolean {
-  return node === self ? isListening === false : told[node]?.isListenerKnown === true && !told[node].isListening;
+export function isListenerMissing({ isListening, peerResults }: PortState, node: string, self: string): boolean {
+  return node === self
+    ? isListening === false
+    : peerResults[node]?.isListenerKnown === true && !peerResults[node].isListening;
 }
 
 export const isListedUdp = ({ origin, protocol }: PortState): boolean => origin === 'configured' && protocol === 'udp';

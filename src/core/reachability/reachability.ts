@@ -65,7 +65,7 @@ export function initialState({ cluster, wording }: NodeEnvironment, now: Ms): Re
   return {
     packages: Object.fromEntries(probed.map((it) => [it.pkg.name, blank(it)])),
     probes: probed.flatMap(({ probes }) =>
-      probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), told: {}, failure: null })),
+      probes.map(() => ({ isVerified: false, own: freshAttempts(now, 0), peerResults: {}, failure: null })),
     ),
     controlAnsweredAt: {},
     silentNodes: {},

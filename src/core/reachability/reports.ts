@@ -45,14 +45,14 @@ export function readReports(context: ReachabilityContext): void {
     const entries = decodeReachabilityReport(part.bytes);
     if (entries === null || entries.some(({ probe }) => probe >= state.probes.length))
       return countDroppedInput(health, 'heartbeat-malformed');
-    if (!isSameDaemon) for (const { told } of state.probes) delete told[node];
+    if (!isSameDaemon) for (const { peerResults } of state.probes) delete peerResults[node];
     state.reporters[node] = { incarnation, sequence, at: now };
     for (const { probe: index, tag, result, lagMs } of entries) {
       const probe = state.probes[index]!;
-      const before = probe.told[node];
+      const before = probe.peerResults[node];
       if (before?.tag === tag && before.result === result) continue;
       probe.isVerified = true;
-      probe.told[node] = { tag, result, since: now - lagMs };
+      probe.peerResults[node] = { tag, result, since: now - lagMs };
       requestRound(context);
     }
   }
@@ -71,6 +71,6 @@ export function resultOnNode(
   const last = state.reporters[node]?.incarnation === peer.incarnation ? state.reporters[node] : undefined;
   // A peer can stay online through the serial line, which carries no reports.
   if (last && now - last.at > 2 * env.cluster.timing.nodeTimeoutMs + RECENT_MS) return null;
-  const told = last && probe.told[node];
-  return told?.tag === tag ? told : { result: 'pending', since, tag };
+  const reported = last && probe.peerResults[node];
+  return reported?.tag === tag ? reported : { result: 'pending', since, tag };
 }

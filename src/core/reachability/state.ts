@@ -62,7 +62,7 @@ export interface ProbeState {
   /** Whether the probe has ever succeeded on any node. Until then, its failure means nothing. */
   isVerified: boolean;
   own: OwnAttempts;
-  told: Record<string, NodeResult>;
+  peerResults: Record<string, NodeResult>;
   /** The last failure. It stands through a move, until the probe has a new result. */
   failure: ProbeOutcome | null;
 }

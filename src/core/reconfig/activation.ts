@@ -46,12 +46,12 @@ export function recordCommittedRevision(context: ReconfigContext, revision: Revi
 /** Handles a peer's revision report. Returns whether it contained new information. */
 export function handleRevisionReport(context: ReconfigContext, node: string, report: RevisionReport): boolean {
   const { state } = context;
-  const before = state.words[node];
+  const before = state.peerReports[node];
   const order = compareRevisions(report.revision, state.known?.revision);
   // Ignore an older revision, because heartbeats can be reordered. A node that has lost its state directory sends no
   // report at all.
   if (before !== undefined && compareRevisions(report.revision, before.revision) < 0) return false;
-  state.words[node] = report;
+  state.peerReports[node] = report;
   const hasTaken = report.runs && (before?.runs !== true || compareRevisions(report.revision, before.revision) > 0);
   if (hasTaken && runsRevision(state.file, report.revision))
     membership.resendClusterStateToNode(context.membership, context.now, node);
@@ -113,7 +113,7 @@ function activateKnownRevision(
     return true;
   }
   const peers = reachablePeers(context);
-  const sources = peers.filter((node) => state.words[node]?.runs && state.words[node].revision.id === id);
+  const sources = peers.filter((node) => state.peerReports[node]?.runs && state.peerReports[node].revision.id === id);
   const reading = loadConfigText(context, id, sources.length > 0 ? sources : peers);
   const change = reading?.change ?? null;
   if (change === null) {
@@ -202,8 +202,8 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   const isClear =
     runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));
   const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnProbation: known.isOnProbation };
-  if (!isDeepEqual(state.word, report)) {
-    state.word = report;
+  if (!isDeepEqual(state.ownReport, report)) {
+    state.ownReport = report;
     setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));
     const leads = membershipState.election.role === 'coordinator' || membershipState.kind === 'off';
     const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.coordinator);

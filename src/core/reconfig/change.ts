@@ -43,8 +43,8 @@ export function initialState(file: RunningConfig, now: Ms): ReconfigState {
   return {
     file,
     known: revision && { revision, isOnProbation, at: now },
-    word: null,
-    words: {},
+    ownReport: null,
+    peerReports: {},
     texts: {},
     checks: {},
     pendingRequests: [],
@@ -110,7 +110,7 @@ function handleConfigActivated(context: ReconfigContext): void {
   // Discard the cached results for configuration texts that were already read, because each result is a comparison with
   // the previous configuration.
   retainEntries(state.texts, (_, { is }) => is !== 'read');
-  for (const byNode of [state.words, state.checks])
+  for (const byNode of [state.peerReports, state.checks])
     retainEntries<unknown>(byNode, (node) => otherNodeNames(env).includes(node));
   logConfigActivated(context);
 }

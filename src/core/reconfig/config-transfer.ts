@@ -55,15 +55,15 @@ function fetch(
     // Two nodes may compress the same file differently, so discard the chunks received so far when switching to another
     // source.
     const from = sources[(sources.indexOf(text.from ?? '') + 1) % sources.length]!;
-    Object.assign(text, { from, leaves: [], heardAt: now });
+    Object.assign(text, { from, chunks: [], heardAt: now });
   }
   requestChunks(context, id, text);
 }
 
 function requestChunks(context: ReconfigContext, id: ConfigTextId, text: CachedConfigText & { is: 'missing' }): void {
   text.askedAt = context.now;
-  text.askedFor = text.leaves.length + CHUNKS_PER_REQUEST;
-  sendTransferMessage(context, text.from!, { says: 'want', id, from: text.leaves.length });
+  text.askedFor = text.chunks.length + CHUNKS_PER_REQUEST;
+  sendTransferMessage(context, text.from!, { says: 'want', id, from: text.chunks.length });
 }
 
 /** Removes a text from the cache, so that the next `loadConfigText` has the driver read it again. */
@@ -78,18 +78,18 @@ export function handleConfigRead(
   // Discard a result that was compared with a configuration that is no longer active.
   if (reading?.change && reading.change.from !== env.cluster.digest) delete state.texts[id];
   else if (reading !== null) state.texts[id] = { is: 'read', reading, usedAt: now };
-  else state.texts[id] = { is: 'missing', from: null, leaves: [], askedFor: 0, askedAt: 0, heardAt: now, usedAt: now };
+  else state.texts[id] = { is: 'missing', from: null, chunks: [], askedFor: 0, askedAt: 0, heardAt: now, usedAt: now };
 }
 
 export function handleChunkRequest(context: ReconfigContext, node: string, id: ConfigTextId, from: number): void {
   const { env, health, now, out } = context;
   const reading = loadConfigText(context, id, []);
   if (reading === null) return;
-  const leaves = Array.from(
+  const parts = Array.from(
     { length: CHUNKS_PER_REQUEST },
     (_, i) => encodeConfigChunk(id, reading.parcel, from + i) ?? [],
   ).flat();
-  if (leaves.length > 0) sendToPeer(env, health, now, node, leaves, out, true);
+  if (parts.length > 0) sendToPeer(env, health, now, node, parts, out, true);
 }
 
 /** Handles one chunk of a configuration text. A chunk that arrives out of order is dropped and requested again later. */
@@ -100,13 +100,13 @@ export function handleChunk(
 ): void {
   const { state, now, out } = context;
   const text = state.texts[id];
-  if (text?.is !== 'missing' || text.from !== node || index !== text.leaves.length) return;
-  text.leaves.push(chunk);
+  if (text?.is !== 'missing' || text.from !== node || index !== text.chunks.length) return;
+  text.chunks.push(chunk);
   text.heardAt = now;
-  if (text.leaves.length >= count) {
+  if (text.chunks.length >= count) {
     state.texts[id] = { is: 'being-read', usedAt: now };
-    out.push({ ...readAction(context, id), parcel: text.leaves.join('') });
-  } else if (text.leaves.length === text.askedFor) requestChunks(context, id, text);
+    out.push({ ...readAction(context, id), parcel: text.chunks.join('') });
+  } else if (text.chunks.length === text.askedFor) requestChunks(context, id, text);
 }
 
 /** Removes expired texts from the cache. Returns the time at which the next text expires, or null if the cache is empty. */

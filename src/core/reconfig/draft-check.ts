@@ -21,19 +21,19 @@ export function advanceDraftCheck(context: ReconfigContext, draft: Draft): Passe
     recordVerdict(context, draft.problems);
     return null;
   }
-  const check = (state.draftCheck ??= { runs: {}, survey: null });
+  const check = (state.draftCheck ??= { runs: {}, validation: null });
   const reachable = draft.nodes.filter((node) => isNodeReachable(context, node));
   const runOf = (node: string): string => peerInfo(health, node).incarnation;
   // The first nodes to activate the draft restart, which must not make the others start over.
   const hasAgreed = state.draft?.agreedAt != null;
   if (!hasAgreed && reachable.length >= draft.needed && reachable.some((node) => check.runs[node] !== runOf(node))) {
     for (const node of reachable) check.runs[node] = runOf(node);
-    check.survey = { ...beginValidation(context, draft.id, true, DRAFT_PATIENCE_MS), forRestart: true };
+    check.validation = { ...beginValidation(context, draft.id, true, DRAFT_PATIENCE_MS), forRestart: true };
     delete check.passed;
   }
-  const found = check.survey && advanceValidation(context, check.survey);
+  const found = check.validation && advanceValidation(context, check.validation);
   if (found === null) return check.passed ?? null;
-  check.survey = null;
+  check.validation = null;
   // A node that went offline during the check is asked when it returns.
   for (const node of found.away) delete check.runs[node];
   if (!recordVerdict(context, listValidationProblems(found))) return null;

@@ -40,7 +40,7 @@ export function advanceDraft(context: ReconfigContext): boolean {
     if (state.draft !== undefined) setRecurringPart(health, PART_KIND.draft, null);
     delete state.draft;
     cancelDraftSubmission(context);
-    return state.draftCheck?.survey != null;
+    return state.draftCheck?.validation != null;
   }
   if (state.draft === undefined) setRecurringPart(health, PART_KIND.draft, encodeDraftReport(draft.digest));
   const progress = (state.draft ??= { reportedAt: {}, agreedAt: null });

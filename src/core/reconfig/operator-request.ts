@@ -37,9 +37,9 @@ export function beginConfigRequest(context: ReconfigContext, operator: number, r
   const { state, now } = context;
   const isPlan = request.ask === 'file-plan';
   if (request.ask === 'file-apply' && request.id === state.known?.revision.id) state.known.isWanted = true;
-  const survey = request.ask === 'file-keep' ? null : beginValidation(context, request.id, isPlan);
+  const validation = request.ask === 'file-keep' ? null : beginValidation(context, request.id, isPlan);
   if (isPlan) state.commandTest = request.triesCommands && request.id;
-  if (isPlan && request.triesCommands) survey!.triesCommands = true;
+  if (isPlan && request.triesCommands) validation!.triesCommands = true;
   const base = revisionNumber(state.known?.revision);
   const until = now + coordinatorTimeoutMs(context);
   state.pendingRequests.push({
@@ -47,7 +47,7 @@ export function beginConfigRequest(context: ReconfigContext, operator: number, r
     request,
     token: nextRequestToken(context),
     base,
-    survey,
+    validation,
     checked: 0,
     sentAt: 0,
     until,
@@ -63,7 +63,7 @@ export function submitDraft(context: ReconfigContext, id: ConfigTextId, checked:
     request: { ask: 'file-apply', id },
     token: nextRequestToken(context),
     base: revisionNumber(state.known?.revision),
-    survey: null,
+    validation: null,
     checked,
     sentAt: 0,
     until: now + coordinatorTimeoutMs(context),
@@ -109,8 +109,8 @@ function advanceRequest(context: ReconfigContext, pending: PendingConfigRequest)
   const { now } = context;
   const done = answerFromKnownRevision(context, pending);
   if (done !== null) return done;
-  if (pending.survey !== null) {
-    const found = advanceValidation(context, pending.survey);
+  if (pending.validation !== null) {
+    const found = advanceValidation(context, pending.validation);
     const answer = found && finishValidation(context, pending, found);
     if (found === null || answer !== null) return answer;
   }
@@ -131,7 +131,7 @@ function finishValidation(
   const problems = listValidationProblems(found);
   if (problems.length > 0) return { ok: false, code: 'invalid-configuration', text: problems.join('\n'), data: found };
   if (request.ask !== 'file-apply') return { ok: true, text: 'all nodes accept the configuration', data: found };
-  pending.survey = null;
+  pending.validation = null;
   pending.checked = Object.keys(found.verdicts).length;
   pending.until = context.now + coordinatorTimeoutMs(context);
   if (context.membership.kind !== 'off') return null;

@@ -157,7 +157,7 @@ function withoutRemovedNodes({ cluster }: NodeEnvironment, document: ClusterStat
 }
 
 function hasLeftPreviousConfig({ env, state }: ReconfigContext, node: string): boolean {
-  const report = node === env.self.name ? state.word : state.words[node];
+  const report = node === env.self.name ? state.ownReport : state.peerReports[node];
   return report?.isClear === true && compareRevisions(report.revision, state.file.revision) === 0;
 }
 
@@ -233,7 +233,7 @@ function isAnyBusy(
 }
 
 function fail(context: ReconfigContext, watch: RevisionProbationState, why: string): void {
-  watch.back = { why, survey: null };
+  watch.back = { why, validation: null };
   logEvent(context, {
     event: 'file',
     to: 'going-back',
@@ -275,8 +275,8 @@ function rollBack(
   const own = state.file.fallback === undefined ? undefined : loadConfigText(context, state.file.fallback, []);
   if (own === null) return;
   const id = own?.change?.digest === before!.digest ? state.file.fallback! : before!.id;
-  back.survey ??= beginValidation(context, id, false, ROLLBACK_VALIDATION_MS);
-  if (advanceValidation(context, back.survey) === null || !isClusterStateSettled(document)) return;
+  back.validation ??= beginValidation(context, id, false, ROLLBACK_VALIDATION_MS);
+  if (advanceValidation(context, back.validation) === null || !isClusterStateSettled(document)) return;
   const change = loadConfigText(context, id, reachablePeers(context))?.change ?? null;
   const refusal =
     change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
@@ -294,7 +294,7 @@ function rollBack(
     });
   }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
-  if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(env)) return;
+  if (document.restarts !== undefined && now < back.validation.until + 2 * configProbationTimeoutMs(env)) return;
   raiseAlarm(context, 'file-stays', 'file-stays', { revision: number, why: back.why, refusal });
   finishChange(context, document, state.watch!);
 }

@@ -28,7 +28,7 @@ export type CachedConfigText = { usedAt: Ms } & (
    * The text is not on this node. `leaves` holds the chunks received so far from the node `from`, in order. `askedFor`
    * is the index of the first chunk that has not been requested yet.
    */
-  | { is: 'missing'; from: string | null; leaves: string[]; askedFor: number; askedAt: Ms; heardAt: Ms }
+  | { is: 'missing'; from: string | null; chunks: string[]; askedFor: number; askedAt: Ms; heardAt: Ms }
 );
 
 /** One round in which this node asks all nodes to validate a configuration text. */
@@ -55,7 +55,7 @@ export interface PendingConfigRequest {
   /** The number of the newest revision at the time of the request. */
   base: number;
   /** The validation round in progress. It is null if validation is finished or not needed. */
-  survey: ValidationRound | null;
+  validation: ValidationRound | null;
   /** The number of nodes that validated the text. */
   checked: number;
   sentAt: Ms;
@@ -79,7 +79,7 @@ export interface RevisionProbationState {
    * Set once the probation has failed, while the previous configuration text is distributed to all nodes for the
    * rollback.
    */
-  back: { why: string; survey: ValidationRound | null } | null;
+  back: { why: string; validation: ValidationRound | null } | null;
 }
 
 export interface PackageProbationState {
@@ -125,9 +125,9 @@ export interface ReconfigState {
    */
   known: { revision: Revision; isOnProbation: boolean; at: Ms; isWanted?: true } | null;
   /** The revision report that this node last sent. It is null before the first one. */
-  word: RevisionReport | null;
+  ownReport: RevisionReport | null;
   /** The latest revision report from each peer. */
-  words: Record<string, RevisionReport>;
+  peerReports: Record<string, RevisionReport>;
   texts: Record<ConfigTextId, CachedConfigText>;
   /** The latest validation request from each peer. `isOwed` means that this node has not sent its result yet. */
   checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms; forRestart?: true }>;
@@ -144,7 +144,7 @@ export interface ReconfigState {
   /** It is present while this node reports a draft (rule F9). */
   draft?: DraftProgress;
   /** The check of this node's draft. `runs` holds the daemon run of each node when it was last asked. */
-  draftCheck?: { runs: Record<string, string>; survey: ValidationRound | null; passed?: PassedDraft };
+  draftCheck?: { runs: Record<string, string>; validation: ValidationRound | null; passed?: PassedDraft };
   /** Whether this node is in the middle of switching to a new configuration file (the `take-file` action). */
   isTaking: boolean;
   /**

@@ -51,19 +51,22 @@ function isCachedAsValid({ state }: ReconfigContext, id: ConfigTextId): boolean 
  * Advances a validation round. Returns the results, or null while the round is unfinished. A node that has failed in
  * the meantime counts as offline, and a reachable node that does not answer counts as a problem.
  */
-export function advanceValidation(context: ReconfigContext, survey: ValidationRound): ClusterConfigValidation | null {
+export function advanceValidation(
+  context: ReconfigContext,
+  validation: ValidationRound,
+): ClusterConfigValidation | null {
   const { env, now } = context;
-  const { token, id, afresh, forRestart, triesCommands, verdicts } = survey;
+  const { token, id, afresh, forRestart, triesCommands, verdicts } = validation;
   const own = loadConfigText(context, id, reachablePeers(context));
   // The peers start only now, and a large file takes them about as long as it took this node.
   if (own !== null && !(env.self.name in verdicts))
-    survey.until = Math.max(survey.until, now + 3 * (now - survey.askedAt));
-  if (own !== null) verdicts[env.self.name] = localValidationResult(context, own, survey);
-  const silent = survey.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
+    validation.until = Math.max(validation.until, now + 3 * (now - validation.askedAt));
+  if (own !== null) verdicts[env.self.name] = localValidationResult(context, own, validation);
+  const silent = validation.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
   // Do not wait for the other nodes if the text is not a configuration at all, because it is then invalid everywhere.
-  if (silent.length > 0 && now < survey.until && own?.change !== null) {
-    if (own === null || now - survey.askedAt < resendIntervalMs(env)) return null;
-    survey.askedAt = now;
+  if (silent.length > 0 && now < validation.until && own?.change !== null) {
+    if (own === null || now - validation.askedAt < resendIntervalMs(env)) return null;
+    validation.askedAt = now;
     for (const node of silent)
       sendTransferMessage(context, node, {
         says: 'check',
@@ -129,15 +132,19 @@ export function handleValidationResult(
   message: ConfigTransferMessage & { says: 'verdict' },
 ): void {
   const { token, problems, warnings, failedChecks } = message;
-  for (const survey of [...state.pendingRequests.map((request) => request.survey), state.watch?.back?.survey])
-    if (survey?.token === token) survey.verdicts[node] = { problems, warnings, ...(failedChecks && { failedChecks }) };
-  const survey = state.draftCheck?.survey;
-  if (survey?.token !== token) return;
-  const own = state.texts[survey.id];
+  for (const validation of [
+    ...state.pendingRequests.map((request) => request.validation),
+    state.watch?.back?.validation,
+  ])
+    if (validation?.token === token)
+      validation.verdicts[node] = { problems, warnings, ...(failedChecks && { failedChecks }) };
+  const validation = state.draftCheck?.validation;
+  if (validation?.token !== token) return;
+  const own = state.texts[validation.id];
   if (own?.is !== 'read') return;
   // A peer with version 0.4.0 objects to every change that needs a restart, so its objection says nothing about its host.
   const isInconclusive = !message.forRestart && own.reading.liveOnly !== undefined;
-  survey.verdicts[node] = { problems: isInconclusive ? [] : problems, warnings };
+  validation.verdicts[node] = { problems: isInconclusive ? [] : problems, warnings };
 }
 
 export function handleValidationRequest(

@@ -20,7 +20,7 @@ import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate
 import { initializePackageJobs } from './floating/job.js';
 import { kernelAddressLookup } from './floating/placing.js';
 import { addressOnNic, routeOnNic } from './nic-config/identity.js';
-import { ownedResourcesAfterSteps } from './host/owned-resources.js';
+import { adoptOwnedResources, recordKernelSteps } from './host/owned-resources.js';
 import { macTestAlarmKey } from './mac/mac-test.js';
 import { primaryAndStandbyNics } from './host/own-nets.js';
 import { floatingInterfaceNames, addressIdOn } from './floating/floating-interfaces.js';
@@ -56,7 +56,7 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
   state.former = buildSavedFloatingAddresses({ cluster: before, self }, state.former);
   // Record the addresses and routes that a failover in progress is adding as baton's own now, because its NICs may no
   // longer be configured when it ends.
-  state.ledger = ownedResourcesIncludingPending({ self }, state);
+  adoptOwnedResources(state, ownedResourcesIncludingPending({ self }, state));
   const supplied = listSuppliedAddresses(self, state);
   if (supplied.length > 0) state.suppliedAddresses = supplied;
   migrateNets(context, self.nets);
@@ -129,7 +129,7 @@ function withNewPrimary({ env, state }: ApplyContext, net: NetState, from: strin
       ...addresses.map((address): KernelNetworkChange => ({ do: 'add-address', nic: from, address })),
       ...routes.filter(({ nic }) => nic === from).map((route): KernelNetworkChange => ({ do: 'append-route', route })),
     ];
-    state.ledger = ownedResourcesAfterSteps(state.ledger, steps, []);
+    recordKernelSteps(state, steps, []);
   }
   net.nicConfig = {
     ...net.nicConfig,
@@ -193,7 +193,8 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   floating.verification.unconfirmed = { ...floating.verification.unconfirmed };
   retainEntries(floating.verification.unconfirmed, isOwned);
   delete floating.verification.askAt;
-  for (const byNet of [floating.refresh, floating.seeking ?? {}]) retainEntries(byNet, (net) => net in state.nets);
+  for (const byNet of [floating.refresh, floating.conflictProbes ?? {}])
+    retainEntries(byNet, (net) => net in state.nets);
   retainEntries(floating.macvlans, (name) => places.includes(name));
   const follows = (net: string): boolean => env.cluster.nets.some(({ name, mac }) => name === net && mac === 'follow');
   for (const [name, test] of Object.entries(floating.macTests.own)) {

@@ -59,7 +59,7 @@ export interface TakeoverState {
   /** The time at which each NIC was last observed. */
   seenAt: Record<string, Ms>;
   nets: Record<string, NetState>;
-  ledger: OwnedResources;
+  ownedResources: OwnedResources;
   locks: Record<string, NicLock>;
   /** The hold on each NIC to which a failover has failed. */
   unfit: Record<string, Hold & { since: Ms }>;
@@ -77,7 +77,7 @@ export interface TakeoverState {
   /** For each NIC that has never been seen up, the time at which batond will bring it up. */
   linksDue?: Record<string, Ms>;
   /** The NICs whose MAC address is being changed, until they have been observed again. */
-  remade: string[];
+  nicsChangingMac: string[];
   stopping: DaemonShutdownProgress | null;
   floating: FloatingAddressesState;
   programs: ProgramStatesByPackage;
@@ -97,7 +97,7 @@ export interface TakeoverState {
 
 export interface DaemonShutdownProgress {
   since: Ms;
-  phase: 'leaving' | 'surrendering' | 'homeward' | 'cleaning' | 'announcing' | 'done';
+  phase: 'leaving' | 'surrendering' | 'failing-back' | 'cleaning' | 'announcing' | 'done';
   /** The networks for which a failback to the primary NIC has already been attempted. */
   asked: string[];
   exitAt: Ms;
@@ -141,12 +141,12 @@ export function initialTakeoverState(env: NodeEnvironment, now: Ms): TakeoverSta
     ready: false,
     seenAt: {},
     nets,
-    ledger: emptyOwnedResources(),
+    ownedResources: emptyOwnedResources(),
     locks: {},
     unfit: {},
     pending: {},
     settingsDone: [],
-    remade: [],
+    nicsChangingMac: [],
     stopping: null,
     floating: initialFloatingState(now),
     programs,

@@ -23,7 +23,7 @@ import {
 } from './floating/floating.js';
 import { enableFirstClaimChecks } from './floating/first-claim.js';
 import { removeFormerFloatingAddresses, handleFormerAddressesRemoved } from './floating/former-config.js';
-import { withoutNicResources } from './host/owned-resources.js';
+import { adoptOwnedResources, forgetNicResources } from './host/owned-resources.js';
 import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './host/link-up.js';
 import { removeStaleMacvlans, handleMacvlanChangeResult } from './mac/macvlan.js';
 import { targetInterfaceFor } from './mac/target-interface.js';
@@ -191,13 +191,13 @@ function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started
   const { env, state, now } = context;
   if (run === null) return;
   const left = parseSavedNicFailoverState(run.switch, now);
-  const ledger = parseOwnedResources(run.ledger);
-  const damaged = (run.switch != null && left === null) || (run.ledger != null && ledger === null);
+  const owned = parseOwnedResources(run.ledger);
+  const damaged = (run.switch != null && left === null) || (run.ledger != null && owned === null);
   if (damaged)
     logEvent(context, {
       event: 'adopted',
       cause: 'record-damaged',
-      evidence: { switch: left !== null, ledger: ledger !== null },
+      evidence: { switch: left !== null, ledger: owned !== null },
     });
   if (left?.floating) state.former = left.floating;
   if (left && (left.cluster !== env.cluster.name || left.node !== env.self.name)) {
@@ -208,7 +208,7 @@ function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started
     });
     return;
   }
-  if (ledger) state.ledger = ledger;
+  if (owned) adoptOwnedResources(state, owned);
   if (!left) return;
   state.run = left;
   if (left.linksUp) state.linksUp = { ...left.linksUp };
@@ -224,7 +224,7 @@ function handleHostObserved(context: TakeoverContext, { nics, missing }: Input &
   const looked = [...nics.map((observed) => observed.nic), ...missing];
   for (const nic of looked) state.seenAt[nic] = now;
   for (const observed of nics) announceAfterPortChange(context, observed);
-  if (state.ready) for (const nic of missing) state.ledger = withoutNicResources(state.ledger, nic);
+  if (state.ready) for (const nic of missing) forgetNicResources(state, nic);
   for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (!net || !primaryAndStandbyNics(own).some((nic) => looked.includes(nic))) continue;

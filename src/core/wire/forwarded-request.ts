@@ -4,7 +4,8 @@
  */
 import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../io/request-fields.js';
 import { AUTHOR_MAX_LENGTH, knownRefusalCode, type OperatorAnswer, type ClusterRequest } from '../request.js';
-import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
+import { encodeJsonPart, decodeJsonPart } from './json-part.js';
+import { isRecord } from '../base/guards.js';
 
 export interface ForwardedRequest {
   /**

@@ -4,9 +4,10 @@
  */
 import type { BondPortStatus, SharedBond } from '../reporting/bond-status.js';
 import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
-import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
+import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import type { HeartbeatPart } from './part.js';
 import { sanitizeUntrustedText } from './untrusted-text.js';
+import { isRecord } from '../base/guards.js';
 
 export const LINK_DETAILS_PART_KIND = 11;
 

@@ -4,8 +4,9 @@
  */
 import type { Ms } from '../input.js';
 import { PLANNED_MOVE_KINDS, LISTENER_TIMEOUT_MAX_MS, type MoveOrder } from '../request.js';
-import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
+import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
+import { isRecord } from '../base/guards.js';
 
 /** A message about a planned move of one package. `id` is the coordinator's identifier for the warning. */
 export type MoveWarningMessage = { package: string } & (

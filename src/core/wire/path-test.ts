@@ -10,9 +10,10 @@
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { ECHO_LAYOUT, encodeEchoFrame, ICMP_HEADER_BYTES } from './icmp-echo.js';
 import { formatIp, ipBytes, ipFamily, parseIp } from './ip.js';
-import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
+import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { parseMac } from './mac.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
+import { isRecord } from '../base/guards.js';
 
 /**
  * The layout of a test frame in each family. The source addresses belong to no host: they are the IPv4 dummy address
@@ -116,27 +117,27 @@ export function encodePathTestMessage(message: PathTestMessage): HeartbeatPart {
 const isArrival = (value: unknown): value is Arrival => Object.values<unknown>(ARRIVAL).includes(value);
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isFamily = (value: unknown): boolean => value === 4 || value === 6;
-const isText = (value: unknown): value is string => typeof value === 'string' && /^[ -~]+$/.test(value);
+const isPrintable = (value: unknown): value is string => typeof value === 'string' && /^[ -~]+$/.test(value);
 
 function isEndpoint(value: unknown): boolean {
   if (!isRecord(value)) return false;
   const { mac, address } = value;
-  return isText(mac) && parseMac(mac) !== null && isText(address) && parseIp(address) !== null;
+  return isPrintable(mac) && parseMac(mac) !== null && isPrintable(address) && parseIp(address) !== null;
 }
 
 function isPath(value: unknown): boolean {
   if (!isRecord(value)) return false;
   const { from, to, net, family, drains } = value;
-  return [from, to, net].every(isText) && isFamily(family) && typeof drains === 'boolean';
+  return [from, to, net].every(isPrintable) && isFamily(family) && typeof drains === 'boolean';
 }
 
 function isMessage(value: Record<string, unknown>): boolean {
   const { is, token, round, net, family, length, back, endpoint, mtu, arrival, path, failure } = value;
-  if (is === 'result') return isPath(path) && isCount(length) && (failure === null || isText(failure));
-  if (!isText(token) || !/^[0-9a-f]{24}$/.test(token) || !isCount(round)) return false;
+  if (is === 'result') return isPath(path) && isCount(length) && (failure === null || isPrintable(failure));
+  if (!isPrintable(token) || !/^[0-9a-f]{24}$/.test(token) || !isCount(round)) return false;
   if (is === 'reply') return isEndpoint(endpoint) && isCount(mtu) && isArrival(arrival);
   if (!isCount(length) || length < PATH_TEST_HEAD_BYTES || length > PATH_TEST_MAX_BYTES) return false;
-  return is === 'request' && isText(net) && isFamily(family) && (back === undefined || isEndpoint(back));
+  return is === 'request' && isPrintable(net) && isFamily(family) && (back === undefined || isEndpoint(back));
 }
 
 /** Decodes a message. Returns null if it is malformed. */

@@ -3,8 +3,9 @@
  * is JSON: `[package, { prerequisite: digest }]`.
  */
 import type { PackagePrerequisites } from '../input.js';
-import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
+import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
+import { isRecord } from '../base/guards.js';
 
 /**
  * Encodes a package's prerequisites in as many parts as necessary. A prerequisite whose name alone does not fit in a

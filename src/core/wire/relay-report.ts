@@ -4,8 +4,9 @@
  */
 import type { DrainOutcome } from '../io/relay.js';
 import type { Ms } from '../base/time.js';
-import { decodeJsonPart, encodeJsonPart, isRecord } from './json-part.js';
+import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
+import { isRecord } from '../base/guards.js';
 
 /**
  * The source node's steps, in order. With `offered`, it still serves. With `switched`, its gate no longer holds the

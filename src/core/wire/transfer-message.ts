@@ -7,9 +7,10 @@
  * Any message may be lost or duplicated, so the requester retries until it has an answer.
  */
 import type { NodeConfigValidation, ConfigTextId } from '../configured/revision.js';
-import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
+import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { hexAt, putHex } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
+import { isRecord, isText } from '../base/guards.js';
 
 const CHUNK_HEADER_LENGTH = 18;
 export const CONFIG_CHUNK_LENGTH = PART_MAX_BYTES - CHUNK_HEADER_LENGTH;
@@ -51,7 +52,6 @@ export interface ConfigChunk {
   text: string;
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string';
 const VALIDATORS = {
   id: (value: unknown) => isText(value) && /^[0-9a-f]{32}$/.test(value),
   text: isText,

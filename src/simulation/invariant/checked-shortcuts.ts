@@ -41,8 +41,13 @@ export class CheckedShortcutsInvariant implements Invariant {
 function forgetEvaluations({ membership, packages, takeover, change }: NodeState, original: NodeState): void {
   membership.words = [];
   // The additional evaluations must not shift the pauses between evaluations.
-  const { rest, lookedAt, pausedSince, dueAt } = original.packages;
-  Object.assign(packages, { lookedAt, pausedSince, dueAt, rest: rest && { ...rest, own: [], all: [] } });
+  const { lastInputs, lookedAt, pausedSince, dueAt } = original.packages;
+  Object.assign(packages, {
+    lookedAt,
+    pausedSince,
+    dueAt,
+    lastInputs: lastInputs && { ...lastInputs, own: [], all: [] },
+  });
   takeover.floating.facts = [];
   takeover.floating.lastPermission = null;
   for (const net of Object.values(takeover.nets)) net.evaluation.lookAt = -Infinity;

@@ -6,7 +6,7 @@ export function copyFactsFromAlarms({ health, membership, takeover }: NodeState)
   if (health.ignoredPeers.length === 0)
     for (const { what, about } of Object.values(health.alarms))
       if (isIgnoredPeerCause(what)) health.ignoredPeers.push({ node: about.node!, cause: what });
-  for (const [key, route] of Object.entries(health.waysOut)) {
+  for (const [key, route] of Object.entries(health.defaultRoutes)) {
     [route.family, route.table] = key.split(' ').map(Number) as [4 | 6, number];
     if (`no-way-out ${key}` in health.alarms) route.hasFailed = true;
   }

@@ -8,3 +8,11 @@ export function copy<To extends object>(to: To, old: Fields, ...names: string[])
     if (old[oldName] !== undefined) (to as Fields)[name] = old[oldName];
   return to;
 }
+
+/** Renames a field, if the record has it. */
+export function move(record: object, from: string, to: string): void {
+  const known = record as Record<string, unknown>;
+  if (!(from in known)) return;
+  known[to] = known[from];
+  delete known[from];
+}

@@ -114,7 +114,7 @@ describe('a network whose connectivity matrix does not fit in one frame', { tags
     const fabric = new Fabric({ nodes: nodesOf(9, 4, 63, 15) });
     fabric.run(6 * DEFAULT_TIMING.pollMs);
     const { reports } = Object.values(fabric.hosts)[0]!.state.nets['public']!;
-    expect(Object.values(reports).some(({ words }) => words.length > 1)).toBe(true);
+    expect(Object.values(reports).some(({ entries }) => entries.length > 1)).toBe(true);
     expect(new Set(Object.values(fabric.verdicts()))).toEqual(new Set(['up']));
     const [mute, deaf] = [7, 8].map((i) => `${nameOf(i, 63)}/${nameOf(3, 15)}`) as [string, string];
     fabric.inflict({ kind: 'out', at: mute });

@@ -142,7 +142,7 @@ packages:
     const peer = { health: isOnline ? 'alive' : 'lost', incarnation, abilities, header: { jobs: jobOn(node) } };
     Object.assign(env.jobs, jobOn(name));
     Object.assign(membership.peers, { [node]: peer });
-    const parts = health.words.map(({ kind, text }) => ({ kind, bytes: Buffer.from(text, 'latin1') }));
+    const parts = health.attachedParts.map(({ kind, text }) => ({ kind, bytes: Buffer.from(text, 'latin1') }));
     env.heard.length = 0;
     if (isOnline) env.heard.push({ node, incarnation, sequence: this.now, parts });
   }

@@ -453,7 +453,7 @@ describe('an interface that was removed from the configuration', () => {
     delete bench.kernel.nics['eth1'];
     stop(bench);
     expect(bench.kernel.nics['eth0']!.settings).toEqual(SETTINGS_AT_BOOT);
-    expect(bench.state.ledger.settings).toEqual([]);
+    expect(bench.state.ownedResources.settings).toEqual([]);
   });
 });
 

@@ -15,7 +15,7 @@ import type { BondedNic, NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import { forgetMissingPolls } from '../poller/connectivity.js';
 import { enterFullPolling } from '../poller/poller.js';
-import { fullPollIntervalMs } from '../poller/window.js';
+import { restartWindow, fullPollIntervalMs } from '../poller/window.js';
 import { restartMeasurement } from '../quality/quality.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { capMissCount, isDormant, leaveCurrentPhase } from '../targets/contact.js';
@@ -170,7 +170,7 @@ function endAttempt(context: HealthContextWithoutActions, nic: BondedNic): void 
   delete nic.bond.attempt;
   for (const other of nicsOnSameBond(context, nic)) {
     if (other === nic) continue;
-    other.windowFrom = context.now;
+    restartWindow(other, context.now);
     for (const { contact } of Object.values(other.targets)) capMissCount(contact);
   }
 }

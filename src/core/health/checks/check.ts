@@ -33,6 +33,7 @@ import {
   type HealthContextWithoutActions,
 } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
+import { sendHeartbeatBy } from '../heartbeats/peer-state.js';
 
 type Checked = Package & { checks: HealthCheck[] };
 type Answered = Extract<Input, { kind: 'check-answered' }>;
@@ -62,7 +63,7 @@ export function initialChecksState({ cluster, self }: NodeEnvironment, now: Ms):
   });
   return {
     own: Object.fromEntries(mine.map(({ name, checks }) => [name, checks.map(fresh)])),
-    told: {},
+    peerResults: {},
     failures: Object.fromEntries(packagesWithChecks(cluster).map(({ name }) => [name, 0])),
     asked: 0,
     dueAt: mine.length > 0 ? now : FAR_FUTURE,
@@ -163,7 +164,7 @@ function recordPass(
   checkState.passedId = id;
   if (checkState.streak?.passes === false) beginRecovery(check, checkState, state.checks.failures[name]!, now);
   if (checkState.succeededWith === checkState.begunWith) return;
-  if (env.cluster.nodes.some((node) => state.checks.told[nicKey(node.name, name)]?.passes === false)) {
+  if (env.cluster.nodes.some((node) => state.checks.peerResults[nicKey(node.name, name)]?.passes === false)) {
     if (awaitPeerRecovery(checkState, now)) return;
     reportAtOnce(context);
   }
@@ -209,7 +210,7 @@ function completesRow(check: HealthCheck, checkState: HealthCheckState, succeeds
 /** Brings the next heartbeats forward. A failover needs a report from each of two nodes, and would wait for both. */
 function reportAtOnce({ state, now }: HealthContext): void {
   for (const peer of Object.values(state.peers)) {
-    peer.dueAt = Math.min(peer.dueAt, now);
+    sendHeartbeatBy(peer, now);
     delete peer.checksSentAt;
   }
   state.beatDueAt = Math.min(state.beatDueAt, now);
@@ -306,7 +307,7 @@ export function checkResultOnNode(
 ): PackageCheckResult | null {
   const pkg = findPackage(cluster, name);
   if (pkg?.checks === undefined) return null;
-  if (node !== self.name) return state.checks.told[(resultKeys(pkg)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
+  if (node !== self.name) return state.checks.peerResults[(resultKeys(pkg)[node] ??= nicKey(node, name))] ?? NOT_KNOWN;
   const own = state.checks.own[name];
   if (own === undefined) return NOT_KNOWN;
   const result = ownVerdict(pkg.checks, own);
@@ -350,8 +351,8 @@ export function handleCheckReport(
   for (const [i, verdict] of report.packages.entries()) {
     const { name, checks } = packages[report.first + i]!;
     const key = nicKey(node, name);
-    const before = state.checks.told[key];
-    state.checks.told[key] = withWeightedHistory(state.checks, key, verdict);
+    const before = state.checks.peerResults[key];
+    state.checks.peerResults[key] = withWeightedHistory(state.checks, key, verdict);
     recordPeerFailure(state.checks, name, verdict.failure, before === undefined);
     // One crash fails several checks in turn, and a failover needs a pass that is newer than the reported failure.
     if (verdict.passes === false && (before?.passes !== false || verdict.failure > before.failure))

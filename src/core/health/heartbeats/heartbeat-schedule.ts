@@ -76,7 +76,7 @@ export function extendPeerTimeoutsAfterStall({ state, now }: HealthContextWithou
     peer.silentFrom = later(peer.silentFrom);
     peer.privateSilentFrom = later(peer.privateSilentFrom);
     const session = state.sessions[name];
-    if (session !== undefined) session.wordAt = later(session.wordAt);
+    if (session !== undefined) session.lastMessageAt = later(session.lastMessageAt);
     for (const key of peer.paths) {
       const path = state.paths[key]!;
       path.silentFrom = later(path.silentFrom);

@@ -52,12 +52,12 @@ export function replaceRecurringHeartbeatParts(
   isReplaced: (kind: number) => boolean,
 ): void {
   const stored = parts.map(({ kind, bytes }) => ({ kind, text: String.fromCharCode(...bytes) }));
-  const kept = state.words.filter(({ kind }) => !isReplaced(kind));
-  state.words = [...kept, ...stored].sort((a, b) => a.kind - b.kind);
+  const kept = state.attachedParts.filter(({ kind }) => !isReplaced(kind));
+  state.attachedParts = [...kept, ...stored].sort((a, b) => a.kind - b.kind);
 }
 
 /** Converts the stored recurring parts to bytes. The result is cached, because the same parts are sent many times. */
-const recurringParts = memoizeByObject((parts: HealthState['words']): readonly HeartbeatPart[] =>
+const recurringParts = memoizeByObject((parts: HealthState['attachedParts']): readonly HeartbeatPart[] =>
   parts.map(({ kind, text }) => ({ kind, bytes: Uint8Array.from(text, (it) => it.charCodeAt(0)) })),
 );
 
@@ -138,7 +138,7 @@ function batches(
     all.at(-1)!.push(part);
     left -= encodedPartLength(part);
   };
-  for (const part of recurringParts(state.words)) add(part);
+  for (const part of recurringParts(state.attachedParts)) add(part);
   for (const part of parts) add(part);
   const clock = buildClockReportForHeartbeat(peer, now);
   if (clock !== null && encodedPartLength(clock) <= left) add(clock);

@@ -18,6 +18,7 @@ import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutA
 import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { PathFailure } from '../../reporting/alarm.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
+import { sendHeartbeatBy } from './peer-state.js';
 
 /**
  * The number of heartbeat intervals between two test heartbeats on a public network path that is not currently carrying
@@ -121,7 +122,7 @@ export function updateHeartbeatPathInterfaces(context: HealthContext): void {
     }
     path.checkDueAt = Math.min(path.checkDueAt, now);
     const peer = state.peers[path.peer]!;
-    peer.dueAt = Math.min(peer.dueAt, now);
+    sendHeartbeatBy(peer, now);
   }
 }
 

@@ -67,7 +67,7 @@ export interface PeerSession {
    */
   acceptedFrom: { beat: number; frame: number };
   /** The time of the last message from the peer's verified daemon instance. */
-  wordAt: Ms;
+  lastMessageAt: Ms;
   /**
    * Whether the peer's verified daemon instance has echoed something that was sent after a new instance appeared, which
    * proves that both are running.
@@ -210,4 +210,9 @@ export interface ClusterKeyRotationState {
   /** The problem with the key file, or null if there is none. */
   trouble: string | null;
   reviewAt: Ms;
+}
+
+/** Brings the next heartbeat to the peer forward, because this node has news for it. */
+export function sendHeartbeatBy(peer: PeerState, at: Ms): void {
+  peer.dueAt = Math.min(peer.dueAt, at);
 }

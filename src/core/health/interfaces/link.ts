@@ -4,6 +4,7 @@
  */
 import type { Ms, NicObservation } from '../../input.js';
 import type { NicState, LinkState } from './nic-state.js';
+import { restartWindow } from '../poller/window.js';
 
 /** Updates the link state from a netlink observation. Returns whether it changed. */
 export function applyLinkObservation(nic: NicState, observed: NicObservation | undefined, now: Ms): boolean {
@@ -40,7 +41,8 @@ function setLinkState(nic: NicState, link: LinkState, now: Ms): boolean {
   nic.expects = {};
   if (link === 'up') {
     nic.proven = false;
-    nic.windowFrom = nic.linkAt = now;
+    nic.linkAt = now;
+    restartWindow(nic, now);
   }
   return true;
 }

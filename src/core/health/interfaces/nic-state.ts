@@ -146,7 +146,7 @@ export interface PeerNicReport {
    * The reported connectivity entries with their arrival times, newest first. Older entries remain valid for the NICs
    * that newer reports had no room to list.
    */
-  words: { at: Ms; heard: readonly ConnectivityEntry[] }[];
+  entries: { at: Ms; heard: readonly ConnectivityEntry[] }[];
 }
 
 export interface NetState {

@@ -92,11 +92,11 @@ export function storePeerConnectivityRows(
   for (const row of poll.rows) {
     const { target, lossPermille, heard } = row;
     const key = nicKey(poll.node, row.nic);
-    const entries: PeerNicReport['words'] = [{ at: now, heard }];
+    const entries: PeerNicReport['entries'] = [{ at: now, heard }];
     // Keep older entries only if the new row does not list all other NICs.
     if (heard.length < net.members.length - 1)
-      entries.push(...withoutListedNics(net.reports[key]?.words ?? [], heard, reportedAfter));
-    net.reports[key] = { at: now, target, lossPermille, words: entries };
+      entries.push(...withoutListedNics(net.reports[key]?.entries ?? [], heard, reportedAfter));
+    net.reports[key] = { at: now, target, lossPermille, entries: entries };
   }
 }
 
@@ -106,7 +106,7 @@ export function storePeerConnectivityRows(
  */
 export function expirePeerReports({ env, state }: HealthContextWithoutActions, net: NetState): void {
   const isExpired = (node: string, at: Ms): boolean =>
-    (state.sessions[node]?.wordAt ?? NEVER) - at > TURNS_MAX * env.cluster.timing.pollMs;
+    (state.sessions[node]?.lastMessageAt ?? NEVER) - at > TURNS_MAX * env.cluster.timing.pollMs;
   for (const { node, key } of net.members) {
     const [report, peer] = [net.reports[key], state.peers[node]];
     if (report !== undefined && isExpired(node, report.at)) delete net.reports[key];
@@ -119,10 +119,10 @@ export function expirePeerReports({ env, state }: HealthContextWithoutActions, n
  * report cannot grow without bound.
  */
 function withoutListedNics(
-  entries: PeerNicReport['words'],
+  entries: PeerNicReport['entries'],
   named: readonly ConnectivityEntry[],
   reportedAfter: Ms,
-): PeerNicReport['words'] {
+): PeerNicReport['entries'] {
   const keys = new Set(named.map(({ node, nic }) => nicKey(node, nic)));
   return entries
     .filter(({ at }) => at >= reportedAfter)
@@ -144,7 +144,7 @@ export function receptionTimesInReport(report: PeerNicReport): Record<NicKey, { 
   const known = receptionCache.get(report);
   if (known) return known;
   const all: Record<NicKey, { at: Ms; said: Ms }> = {};
-  for (const { at: said, heard } of report.words)
+  for (const { at: said, heard } of report.entries)
     for (const { node, nic, agoMs } of heard)
       all[nicKey(node, nic)] = { at: agoMs === AGE_NO_FRAME_RECEIVED ? NEVER : said - agoMs, said };
   receptionCache.set(report, all);

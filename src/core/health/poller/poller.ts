@@ -25,7 +25,7 @@ import { nicsWithCarrier, NEVER, nicKey, type HealthState, type HealthContext } 
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { probePingTargets } from '../targets/target-requests.js';
 import { capPingTargetMissCounts } from '../targets/contact.js';
-import { fullPollIntervalMs, pollGraceMs } from './window.js';
+import { restartWindow, fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**
  * Chooses the NIC that polls the network: the first healthy standby in configuration order, or else the first primary
@@ -135,7 +135,7 @@ export function enterFullPolling(
   net.checkDueAt = now + fullPollIntervalMs(env) / 2;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    nic.windowFrom = now;
+    restartWindow(nic, now);
     nic.expects = {};
     capPingTargetMissCounts(nic);
   }

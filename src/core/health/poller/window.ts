@@ -89,3 +89,8 @@ export function worstNetFrameLossRate(context: HealthContextWithoutActions, net:
     if (report.at > freshAfter) worst = Math.max(worst, report.lossPermille / 1000);
   return worst;
 }
+
+/** Begins a new evidence window, because the NIC's silence until now proves nothing. */
+export function restartWindow(nic: NicState, now: Ms): void {
+  nic.windowFrom = now;
+}

@@ -60,7 +60,7 @@ export function findMissingRoutes(
     if (nics.length === 0) return [];
     // If the addresses are in the node's own subnet and no default route was ever there, the clients may be local too.
     const hasRemoteClients =
-      Object.values(state.waysOut).some(
+      Object.values(state.defaultRoutes).some(
         (known) => known.family === family && nics.some(({ nic }) => known.nics?.includes(nic)),
       ) || path.addresses.every((address) => !nics.some((nic) => isOnLink(nic, address)));
     const mayHaveOtherRoute = nics.some(({ routes }) =>

@@ -55,10 +55,10 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
     for (const route of defaultRoutesOver(env.host[nic]!)) (found[route.key] ??= []).push(route);
   for (const key in found) {
     const { family, table } = found[key]![0]!;
-    state.waysOut[key] ??= { family, table, via: [], since: null, isOfPackage: true };
+    state.defaultRoutes[key] ??= { family, table, via: [], since: null, isOfPackage: true };
   }
   expectEarlierRoutes(context);
-  for (const key in state.waysOut) review(context, key, found[key] ?? []);
+  for (const key in state.defaultRoutes) review(context, key, found[key] ?? []);
   storeDefaultRoutes(context);
   const missing = findMissingRoutes(
     context,
@@ -72,13 +72,13 @@ export function updateDefaultRouteAlarms(context: HealthContext): void {
 
 const MAIN_TABLE_KEYS = { 4: routeKey(4, MAIN_TABLE), 6: routeKey(6, MAIN_TABLE) };
 
-export function hasLostDefaultRoute({ waysOut }: HealthState, family: 4 | 6): boolean {
-  return waysOut[MAIN_TABLE_KEYS[family]]?.hasFailed === true;
+export function hasLostDefaultRoute({ defaultRoutes }: HealthState, family: 4 | 6): boolean {
+  return defaultRoutes[MAIN_TABLE_KEYS[family]]?.hasFailed === true;
 }
 
 /** Returns whether the loss of the main table's default route is to be reported. */
 export function isDefaultRouteLossReported(state: HealthState, family: 4 | 6): boolean {
-  return hasLostDefaultRoute(state, family) && !isOnOtherNic(state, state.waysOut[MAIN_TABLE_KEYS[family]]!);
+  return hasLostDefaultRoute(state, family) && !isOnOtherNic(state, state.defaultRoutes[MAIN_TABLE_KEYS[family]]!);
 }
 
 /**
@@ -94,7 +94,7 @@ function isOnOtherNic(
 
 function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {
   const { state, now } = context;
-  const known = state.waysOut[key]!;
+  const known = state.defaultRoutes[key]!;
   if (routes.length > 0) {
     known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
     known.nics = routes.map(({ nic }) => nic);

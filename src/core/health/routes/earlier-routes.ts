@@ -22,7 +22,7 @@ export function expectEarlierRoutes({ state }: HealthContextWithoutActions): voi
       state.otherDefaultRoutes?.includes(family)
     )
       continue;
-    state.waysOut[routeKey(family, MAIN_TABLE)] ??= {
+    state.defaultRoutes[routeKey(family, MAIN_TABLE)] ??= {
       family,
       table: MAIN_TABLE,
       via,
@@ -36,8 +36,8 @@ export function expectEarlierRoutes({ state }: HealthContextWithoutActions): voi
 export function storeDefaultRoutes({ state, out }: HealthContext): void {
   for (const name in state.nics) if (state.nics[name]!.link === 'unseen') return;
   const routes: KnownDefaultRoute[] = [];
-  for (const key in state.waysOut) {
-    const { family, table, via, nics, isOfPackage } = state.waysOut[key]!;
+  for (const key in state.defaultRoutes) {
+    const { family, table, via, nics, isOfPackage } = state.defaultRoutes[key]!;
     const net = state.nics[nics?.[0] ?? '']?.net;
     if (table === MAIN_TABLE && !isOfPackage && net !== undefined) routes.push({ family, net, via });
   }

@@ -68,6 +68,7 @@ import { handleLossyNetsReport } from '../quality/lossy-nets.js';
 import { noteLostHeartbeats } from '../quality/rate.js';
 import { handleProbePart } from '../quality/receiver.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
+import { sendHeartbeatBy } from '../heartbeats/peer-state.js';
 
 export type DatagramInput = Extract<Input, { kind: 'datagram-received' }>;
 
@@ -224,7 +225,7 @@ function acceptHeartbeat(
   if (refused !== null) return countDroppedInput(state, `heartbeat-${refused}`);
   const isNewest = sequence > peer.seen.highest;
   if (isNewest) {
-    state.sessions[peer.node]!.wordAt = now;
+    state.sessions[peer.node]!.lastMessageAt = now;
     handleKeyReport(peer, decodeKeyReport(heartbeat.parts, peer.sealedWith), now);
   }
   const before = { peer: peer.health, path: path.state };
@@ -282,7 +283,7 @@ function applyFlags(context: HealthContextWithoutActions, peer: PeerState, heart
   peer.asksReroute = heartbeat.rerouted;
   if (!before && usesPublicHeartbeatFallback(peer)) {
     resetPublicPathTimers(context, peer);
-    peer.dueAt = Math.min(peer.dueAt, now);
+    sendHeartbeatBy(peer, now);
   }
 }
 

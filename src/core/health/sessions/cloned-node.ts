@@ -69,30 +69,30 @@ export function handlePollWithOwnName(
   if (!isLive) return;
   const { nodeTimeoutMs } = env.cluster.timing;
   const isLaterClone = now - state.startedAt < SECOND_WITHIN * nodeTimeoutMs;
-  state.double ??= { at: now, nic: poll.nic, mac, isSecond: isLaterClone, defendedAt: NEVER };
-  state.double.at = now;
+  state.clone ??= { at: now, nic: poll.nic, mac, isSecond: isLaterClone, defendedAt: NEVER };
+  state.clone.at = now;
 }
 
 /** Returns whether another live machine with this node's name and votes was there first. */
-export function isLaterClone({ double }: HealthState): boolean {
-  return double?.isSecond === true;
+export function isLaterClone({ clone }: HealthState): boolean {
+  return clone?.isSecond === true;
 }
 
 export function updateClonedNodeAlarms(context: HealthContext): void {
   const { env, state, now } = context;
   const over = now - GONE_AFTER * env.cluster.timing.heartbeatMs;
-  const { double } = state;
-  if (double !== null) {
-    if (!double.isSecond && now - double.defendedAt >= env.cluster.timing.nodeTimeoutMs) {
-      double.defendedAt = now;
+  const { clone } = state;
+  if (clone !== null) {
+    if (!clone.isSecond && now - clone.defendedAt >= env.cluster.timing.nodeTimeoutMs) {
+      clone.defendedAt = now;
       defend(context);
     }
     const key = 'node-copied';
-    if (double.at > over) {
-      const { nic, mac, isSecond } = double;
+    if (clone.at > over) {
+      const { nic, mac, isSecond } = clone;
       raiseAlarm(context, key, 'node-copied', { on: nic, first: env.host[nic]?.mac, second: mac, isSecond });
     } else {
-      state.double = null;
+      state.clone = null;
       clearAlarm(context, key);
     }
   }

@@ -57,7 +57,7 @@ export function admitPollFrame(
   if (stale !== null) return stale;
   const session = state.sessions[poll.node]!;
   session.heard = Math.max(session.heard, poll.sequence);
-  session.wordAt = now;
+  session.lastMessageAt = now;
   // Begin tracking the sequence number that separates replays from live frames only with a frame that names this daemon
   // instance. Any other frame may be a replay from before this daemon started, and its number would be too low.
   if (session.mark > 0 || poll.sessions.some((it) => namesUs(env, it)))
@@ -119,7 +119,7 @@ export function admitPeerIncarnation(
   if (accepted !== '' && state.peers[node]?.health !== 'left') {
     const { heartbeatMs, nodeTimeoutMs } = env.cluster.timing;
     const isCopied = isBack || session.livesBeside;
-    if (now - session.wordAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs))
+    if (now - session.lastMessageAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs))
       return isCopied ? 'copied' : 'unproven';
   }
   replace(state, node, session, incarnation, isBack);
@@ -164,7 +164,7 @@ export function newSession(): PeerSession {
     acceptedAt: NEVER,
     acceptedFrom: from,
     heard: 0,
-    wordAt: NEVER,
+    lastMessageAt: NEVER,
     claimed: '',
     claimedFrom: from,
     claimedHeard: 0,

@@ -4,6 +4,7 @@
  */
 import type { RevisionOrigin, Revision } from '../../configured/revision.js';
 import { TERMS_PER_RANGE } from '../../configured/term-ranges.js';
+import { isRecord, isText, isTexts } from '../../base/guards.js';
 
 /**
  * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a
@@ -258,14 +259,6 @@ export function newerVersion(a: StateVersion, b: StateVersion): StateVersion {
 
 type Fields = Record<string, unknown>;
 
-function isRecord(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === 'string';
-}
-
 /**
  * Returns whether the value is a duration of at most one day, so that a damaged value cannot block a cluster
  * permanently.
@@ -364,10 +357,6 @@ function parseFences(value: unknown): Record<string, FenceRecord> | null {
     };
   }
   return fences;
-}
-
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every(isText);
 }
 
 function parseAppliedRevision(value: unknown): AppliedRevision | null {

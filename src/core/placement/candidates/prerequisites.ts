@@ -45,7 +45,7 @@ function storePrerequisites(
   const known = (of[name] ??= {});
   known[node] = { ...known[node], ...prerequisites };
   // Force a new evaluation, so that the alarms are updated.
-  state.rest = null;
+  state.lastInputs = null;
   state.lookedAt = NEVER;
 }
 

@@ -119,7 +119,7 @@ function handleMessage(context: PlacementStageContext, node: string, message: Mo
     case 'ready':
       if (nodes[node] !== undefined) nodes[node].ready = { id: message.id, lateMs: message.lateMs };
       // Force a new evaluation, so that the waiting move can proceed.
-      state.rest = null;
+      state.lastInputs = null;
       state.lookedAt = NEVER;
       return;
     case 'over': {

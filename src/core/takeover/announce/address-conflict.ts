@@ -17,6 +17,7 @@ import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announc
 import { sendConflictProbe } from './conflict-probe.js';
 import { isWithinProbeRate } from './peer-probe.js';
 import type { AddressConflict } from './state.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 /** The minimum interval between defenses of an address (DEFEND_INTERVAL in RFC 5227 section 1.1). */
 const DEFEND_INTERVAL: Ms = 10_000;
@@ -90,7 +91,7 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   state.floating.rivals[id] = conflict;
   const dueAt = deadlineOf(conflict);
   state.floating.conflictsDueAt = Math.min(state.floating.conflictsDueAt ?? Infinity, dueAt);
-  state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, dueAt);
+  evaluateBy(state.floating, dueAt);
   const about = { net, nic, address, package: floating.package, evidence: { mac } };
   if (peer === null)
     raiseTakeoverAlarm(context, `conflict ${id}`, 'address-conflict', {

@@ -23,17 +23,17 @@ const RATE_SHARE = 1 / 10;
 
 export function probeForConflicts(context: TakeoverContext): void {
   const { env, state, now } = context;
-  const seeking = (state.floating.seeking ??= {});
+  const schedules = (state.floating.conflictProbes ??= {});
   for (const { net } of env.self.nets) {
-    const known = seeking[net];
+    const known = schedules[net];
     if (known !== undefined && known.dueAt > now) continue;
     const running = runningAddressesOnNet(context, net);
     if (running.length === 0) {
-      delete seeking[net];
+      delete schedules[net];
       continue;
     }
     if (known !== undefined) sendConflictProbe(context, nextAddressToProbe(context, running, known.next));
-    seeking[net] = { dueAt: now + pauseMs(context, net, running.length), next: (known?.next ?? -1) + 1 };
+    schedules[net] = { dueAt: now + pauseMs(context, net, running.length), next: (known?.next ?? -1) + 1 };
   }
 }
 

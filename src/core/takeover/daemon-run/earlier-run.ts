@@ -11,6 +11,7 @@ import {
   type RefusedRoute,
   type PreexistingNicConfigKeys,
 } from '../switch/state.js';
+import { isRecord, isText, isTexts } from '../../base/guards.js';
 
 export interface SavedNetState {
   /** The active NIC. The key has had this name in the file since the first version. */
@@ -60,14 +61,6 @@ export interface SavedNicFailoverState {
 
 type Json = Record<string, unknown>;
 
-function isRecord(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === 'string';
-}
-
 function isCount(value: unknown): boolean {
   return typeof value === 'number' && Number.isFinite(value) && value >= 0;
 }
@@ -82,10 +75,6 @@ function optional(value: unknown, fits: (value: unknown) => boolean): boolean {
 
 function isFamily(value: unknown): boolean {
   return value === 4 || value === 6;
-}
-
-function isTexts(value: unknown): boolean {
-  return Array.isArray(value) && value.every(isText);
 }
 
 function isFloatingRecord(value: unknown): boolean {

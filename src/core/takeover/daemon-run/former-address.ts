@@ -26,7 +26,7 @@ export function isFormerFloatingAddress(
   if (validS > FLOATING_LIFETIME_S && !(isRecorded && (flags & IFA_F_NODAD) !== 0)) return false;
   if (findFloatingAddress(env.cluster, id) !== undefined) return false;
   // Exclude the node's own addresses that an interface failover moved, which also have baton's protocol tag.
-  if (state.ledger.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
+  if (state.ownedResources.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
   return protocol !== undefined || (flags & IFA_F_NODAD) !== 0 || isRecorded;
 }
 

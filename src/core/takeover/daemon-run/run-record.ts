@@ -71,10 +71,10 @@ export function listSuppliedAddresses(self: ClusterNode, state: TakeoverContext[
 
 export function ownedResourcesIncludingPending(
   { self }: Pick<TakeoverContext['env'], 'self'>,
-  { ledger, nets }: TakeoverContext['state'],
+  { ownedResources, nets }: TakeoverContext['state'],
 ): OwnedResources {
   const steps = Object.values(nets).flatMap((net) => pendingChange(net)?.steps.filter(adds) ?? []);
-  return steps.length === 0 ? ledger : ownedResourcesAfterSteps(ledger, steps, primaryNicNames(self));
+  return steps.length === 0 ? ownedResources : ownedResourcesAfterSteps(ownedResources, steps, primaryNicNames(self));
 }
 
 /**

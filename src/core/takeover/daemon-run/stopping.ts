@@ -4,8 +4,8 @@
  * is removed, and sysctls are restored. A network without a healthy primary stays on its standby with the settings that
  * it needs. Configured stationary addresses are never removed from a server.
  *
- *   leaving ──packages moved, or no node takes them──▶ surrendering ──gate closed, addresses removed──▶ homeward
- *   homeward ──each network failed back or refused──▶ cleaning ──host-changed──▶ announcing ──second round sent──▶ done
+ *   leaving ──packages moved, or no node takes them──▶ surrendering ──gate closed, addresses removed──▶ failing-back
+ *   failing-back ──each network failed back or refused──▶ cleaning ──host-changed──▶ announcing ──second round sent──▶ done
  */
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
@@ -16,7 +16,7 @@ import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasReleasedAllPackages } from '../floating/floating.js';
 import { addressKey } from '../nic-config/identity.js';
-import { ownedResourcesAfterSteps } from '../host/owned-resources.js';
+import { forgetSysctlChanges, recordKernelSteps } from '../host/owned-resources.js';
 import { macvlanDeletionSteps } from '../mac/macvlan.js';
 import { primaryNicNames, primaryAndStandbyNics } from '../host/own-nets.js';
 import { requestKernelChange, hasPendingChange } from '../host/pending-changes.js';
@@ -82,8 +82,8 @@ export function advanceDaemonShutdown(context: TakeoverContext): void {
   const { stopping } = state;
   if (stopping === null || stopping.phase === 'done') return;
   if (now - stopping.since >= stopTimeoutMs(context.env.cluster)) return exitDaemon(context, stopping, 1);
-  if (stopping.phase === 'surrendering' && hasReleasedAllPackages(context)) stopping.phase = 'homeward';
-  if (stopping.phase === 'homeward') failBackToPrimaries(context, stopping);
+  if (stopping.phase === 'surrendering' && hasReleasedAllPackages(context)) stopping.phase = 'failing-back';
+  if (stopping.phase === 'failing-back') failBackToPrimaries(context, stopping);
   if (stopping.phase === 'announcing' && now >= stopping.exitAt) exitDaemon(context, stopping, 0);
 }
 
@@ -150,8 +150,8 @@ function clean(context: TakeoverContext, stopping: DaemonShutdownProgress): void
  */
 function releaseUnnamedNics(context: TakeoverContext): void {
   const { env, state } = context;
-  const unnamed = state.ledger.settings.filter(({ nic }) => !hasConfiguredNic(env.self, nic));
-  state.ledger = { ...state.ledger, settings: state.ledger.settings.filter((record) => !unnamed.includes(record)) };
+  const unnamed = state.ownedResources.settings.filter(({ nic }) => !hasConfiguredNic(env.self, nic));
+  forgetSysctlChanges(state, (record) => unnamed.includes(record));
   for (const record of unnamed)
     requestKernelChange(
       context,
@@ -162,7 +162,7 @@ function releaseUnnamedNics(context: TakeoverContext): void {
 
 /** Returns the steps that remove the owned resources from the NICs on which baton no longer needs anything. */
 function leftovers({ env, state }: TakeoverContext, free: readonly string[]): KernelNetworkChange[] {
-  const { addresses, neighbours, groups } = state.ledger;
+  const { addresses, neighbours, groups } = state.ownedResources;
   const homes = primaryNicNames(env.self);
   const steps: KernelNetworkChange[] = [];
   for (const { nic, address } of addresses) {
@@ -189,8 +189,8 @@ export function handleStopCleanupResult(
   if (stopping === null) return;
   if (failure !== null) logEvent(context, { event: 'settings', cause: 'not-put-back', evidence: { failure } });
   else {
-    const kept = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(env.self));
-    state.ledger = { ...kept, settings: kept.settings.filter((x) => !free.includes(x.nic)) };
+    recordKernelSteps(state, steps, primaryNicNames(env.self));
+    forgetSysctlChanges(state, ({ nic }) => free.includes(nic));
     if (settings.length > 0)
       logEvent(context, { event: 'settings', cause: 'put-back', evidence: describeRestored(settings) });
   }

@@ -105,6 +105,7 @@ import { yieldToUnleasedPeer } from './unleased-peer.js';
 import { isListed } from '../../base/lookup.js';
 import { recordFirstClaimAnswer } from './first-claim-probe.js';
 import { announceNewAddresses, reannounceWhenNicsUp } from './package-announcements.js';
+import { evaluateBy } from './evaluation-schedule.js';
 
 /** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
 export function stopServingIfLeaseExpired(context: TakeoverContext): void {
@@ -225,7 +226,8 @@ export function advanceFloatingAddresses(context: TakeoverContext, input: Input)
   else if (context.peers.mayShareAny() || floating.shared.length > 0) reannounceAfterSplitBrain(context);
   // Schedule another step now. The stages that run before this one learn that the package has stopped only with the
   // next input, and none may come for a while.
-  if (input.kind === 'program-changed' && context.env.jobs[input.run.package]?.held === false) floating.lookAt = now;
+  if (input.kind === 'program-changed' && context.env.jobs[input.run.package]?.held === false)
+    evaluateBy(floating, now);
   markPackagesStoppingAtLeaseEnd(context);
   floating.facts = facts;
   // A relay needs every lease extension in the gate, even on a node that may serve nothing.
@@ -462,7 +464,7 @@ export function nextFloatingAddressWorkAt(env: NodeEnvironment, { floating, rela
     floating.lookAt ?? Infinity,
     relays?.repeatAt ?? Infinity,
     nextPeriodicAnnouncementAt(floating.refresh),
-    nextPeriodicAnnouncementAt(floating.seeking ?? {}),
+    nextPeriodicAnnouncementAt(floating.conflictProbes ?? {}),
     verificationDeadline(floating.verification, env),
     peerProbeDeadline(floating.peerProbes),
     macTestsDeadline(floating.macTests),

@@ -10,7 +10,7 @@ import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../daemon-run/former-address.js';
 import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
-import { requestKernelChange } from '../host/pending-changes.js';
+import { nextRequestId, requestKernelChange } from '../host/pending-changes.js';
 import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { CLOSED_GATE, usesGate } from './gate-request.js';
@@ -72,5 +72,5 @@ export function handleFormerAddressesRemoved(context: TakeoverContext): void {
 function forgetFormerAddresses({ env, state, out }: TakeoverContext): void {
   state.former.places = [];
   const wasThere = state.run !== null || state.former.addresses.length > 0;
-  if (wasThere && !usesGate(env.cluster)) out.push({ kind: 'write-gate', id: state.nextId++, ...CLOSED_GATE });
+  if (wasThere && !usesGate(env.cluster)) out.push({ kind: 'write-gate', id: nextRequestId(state), ...CLOSED_GATE });
 }

@@ -16,6 +16,7 @@ import { ungatedAddresses } from './first-claim.js';
 import type { GateState, DesiredGateState } from './state.js';
 import { tolerantNodeTimeoutMs } from '../../membership/leases/lease-duration.js';
 import { isListed } from '../../base/lookup.js';
+import { nextRequestId } from '../host/pending-changes.js';
 
 const RETRY_FIRST: Ms = 5;
 const RETRY_LONGEST: Ms = 1000;
@@ -54,7 +55,7 @@ export function requestGateState(context: TakeoverContext, desired: DesiredGateS
   }
   if (now < gate.retryAt && gate.refused === shape(desired)) return;
   if (gate.pending.length > 0 && !(newest !== null && narrows(newest, desired))) return;
-  const id = state.nextId++;
+  const id = nextRequestId(state);
   gate.pending.push({ id, ...desired });
   gate.again = false;
   const ungated = ungatedAddresses(state.floating.firstClaims);

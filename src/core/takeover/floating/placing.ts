@@ -434,7 +434,7 @@ function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure)
  */
 export function handleInterfacesObserved(context: TakeoverContext, nics: readonly string[]): void {
   const { env, state, now } = context;
-  const { ordered, until, unlit } = state.floating;
+  const { ordered, until, nicsWithoutLink } = state.floating;
   const observedNics = new Set(nics);
   for (const [key, { nic, outcome }] of Object.entries(ordered)) {
     if (outcome !== null && observedNics.has(nic)) delete ordered[key];
@@ -449,8 +449,8 @@ export function handleInterfacesObserved(context: TakeoverContext, nics: readonl
     );
     const kept = new Set(ended.length === 0 ? [] : observed?.addresses.map((address) => nicAddressKey(nic, address)));
     for (const key of ended) if (!kept.has(key)) delete until[key];
-    if (unlit?.includes(nic) && (observed === undefined || (observed.admin && observed.carrier)))
-      state.floating.unlit = state.floating.unlit!.filter((other) => other !== nic);
+    if (nicsWithoutLink?.includes(nic) && (observed === undefined || (observed.admin && observed.carrier)))
+      state.floating.nicsWithoutLink = state.floating.nicsWithoutLink!.filter((other) => other !== nic);
   }
 }
 

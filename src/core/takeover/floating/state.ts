@@ -145,7 +145,7 @@ export interface FloatingAddressesState {
   /** The addresses that a new configuration has added to a package, until they have been announced. */
   newcomers?: string[];
   /** The NICs that have lost their link, until they are observed with a link again. */
-  unlit?: string[];
+  nicsWithoutLink?: string[];
   /** The changes that the kernel has refused, keyed by NIC and address. */
   refusals: Record<string, RefusedAddressChangeBackOff>;
   /** The addresses that another program keeps adding or removing, keyed by address. */
@@ -153,7 +153,7 @@ export interface FloatingAddressesState {
   /** The schedule of periodic announcements for each network. */
   refresh: Record<string, PeriodicAnnouncementSchedule>;
   /** The schedule of conflict probes for each network. It is absent in recordings from older versions. */
-  seeking?: Record<string, PeriodicAnnouncementSchedule>;
+  conflictProbes?: Record<string, PeriodicAnnouncementSchedule>;
   verification: AnnouncementVerificationState;
   peerProbes: AddressProbesForPeersState;
   /** The current address conflicts, keyed by address. */

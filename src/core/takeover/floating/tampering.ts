@@ -44,12 +44,13 @@ export function wasLostWithLink(
   key: string,
 ): boolean {
   if (observed === undefined || !key.includes(':', observed.nic.length)) return false;
-  return !observed.admin || state.floating.unlit?.includes(observed.nic) === true;
+  return !observed.admin || state.floating.nicsWithoutLink?.includes(observed.nic) === true;
 }
 
 /** Records that the NIC has lost its link. */
 export function recordLinkLoss({ state: { floating } }: TakeoverContext, nic: string): void {
-  if (floating.unlit?.includes(nic) !== true) floating.unlit = [...(floating.unlit ?? []), nic];
+  if (floating.nicsWithoutLink?.includes(nic) !== true)
+    floating.nicsWithoutLink = [...(floating.nicsWithoutLink ?? []), nic];
 }
 
 /** Clears the tampering records and alarms of the addresses that have been left alone for long enough. */

@@ -12,6 +12,7 @@ import { findFloatingAddressOn } from './floating-interfaces.js';
 import { activeNicForNet } from '../host/own-nets.js';
 import { setJobState } from './job.js';
 import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim-probe.js';
+import { evaluateBy } from './evaluation-schedule.js';
 
 /** Suspends the package if the claim is the absent peer's reply for one of its addresses. Returns whether it did. */
 export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {
@@ -40,6 +41,6 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
   for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, floating.package))
     cancelAnnouncements(state.announcer, net, prefix.address);
   setJobState(context, floating.package, 'suspended', 'rival');
-  state.floating.lookAt = now;
+  evaluateBy(state.floating, now);
   return true;
 }

@@ -8,7 +8,7 @@ import { logEvent } from '../alarms.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import type { TakeoverContext } from '../context.js';
 import { needsSysctls } from './involvement.js';
-import { withoutNicResources } from './owned-resources.js';
+import { forgetNicResources, forgetSysctlChanges, recordSysctlChanges } from './owned-resources.js';
 import { primaryAndStandbyNics } from './own-nets.js';
 import { requestKernelChange } from './pending-changes.js';
 import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
@@ -23,18 +23,16 @@ export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObse
     const key = `${observed.nic} ${observed.ifindex}`;
     if (state.settingsDone.includes(key)) continue;
     state.settingsDone = [...state.settingsDone.filter((x) => !x.startsWith(`${observed.nic} `)), key];
-    if (state.ledger.settings.some((x) => x.nic === observed.nic && x.ifindex !== observed.ifindex)) {
-      const settings = state.ledger.settings.filter((x) => x.nic !== observed.nic);
-      state.ledger = { ...withoutNicResources(state.ledger, observed.nic), settings };
+    if (state.ownedResources.settings.some((x) => x.nic === observed.nic && x.ifindex !== observed.ifindex)) {
+      forgetNicResources(state, observed.nic);
+      forgetSysctlChanges(state, ({ nic }) => nic === observed.nic);
     }
     if (!needsSysctls(env)) continue;
     const role = env.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
     const wanted = requiredSysctlChanges(observed, role);
-    const undone = sysctlsToUndoForRole(observed, role, state.ledger.settings);
-    state.ledger = {
-      ...state.ledger,
-      settings: [...without(state.ledger.settings, [...wanted, ...undone]), ...wanted],
-    };
+    const undone = sysctlsToUndoForRole(observed, role, state.ownedResources.settings);
+    forgetSysctlChanges(state, isAmong([...wanted, ...undone]));
+    recordSysctlChanges(state, wanted);
     if (wanted.length + undone.length > 0) changes.push([...wanted, ...undone]);
   }
   if (changes.length === 0) return;
@@ -48,9 +46,9 @@ export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObse
   });
 }
 
-function without(settings: SysctlChange[], records: SysctlChange[]): SysctlChange[] {
+function isAmong(records: readonly SysctlChange[]): (change: SysctlChange) => boolean {
   const names = new Set(records.map((x) => `${x.nic} ${x.name}`));
-  return settings.filter((x) => !names.has(`${x.nic} ${x.name}`));
+  return (x) => names.has(`${x.nic} ${x.name}`);
 }
 
 /** Handles the kernel's response to a sysctl change. */
@@ -64,7 +62,7 @@ export function handleSysctlResult(context: TakeoverContext, records: SysctlChan
     logEvent(context, { event: 'settings', nic, cause: 'needed', evidence });
     reannounceAfterArpIgnore(context, nic);
   } else {
-    state.ledger = { ...state.ledger, settings: without(state.ledger.settings, records) };
+    forgetSysctlChanges(state, isAmong(records));
     const refused = records.map((x) => `${x.nic} ${x.ifindex} ${x.name}`);
     state.settingsRefused = [...new Set([...(state.settingsRefused ?? []), ...refused])];
     logEvent(context, { event: 'settings', nic, cause: 'refused', evidence: { ...evidence, failure } });
@@ -96,7 +94,7 @@ function reannounceAfterArpIgnore({ env, state, now }: TakeoverContext, nic: str
  * original is harmless.
  */
 export function sysctlsToRestore({ env, state }: TakeoverContext, nics: readonly string[]): SysctlChange[] {
-  return state.ledger.settings.filter((x) => {
+  return state.ownedResources.settings.filter((x) => {
     const observed = env.host[x.nic];
     if (!nics.includes(x.nic) || observed?.ifindex !== x.ifindex) return false;
     return [x.value, x.original].includes(observed.settings[x.name] ?? '');

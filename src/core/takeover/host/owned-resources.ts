@@ -81,16 +81,45 @@ function recordStep(owned: OwnedResources, step: KernelNetworkChange, primaryNic
   }
 }
 
+/** The part of the takeover stage's state that the functions below change. No other code assigns it. */
+interface Owner {
+  ownedResources: OwnedResources;
+}
+
+/** Takes over a whole list, which an earlier daemon has left, or which includes a failover that is in progress. */
+export function adoptOwnedResources(state: Owner, owned: OwnedResources): void {
+  state.ownedResources = owned;
+}
+
+export function recordKernelSteps(
+  state: Owner,
+  steps: readonly KernelNetworkChange[],
+  primaryNics: readonly string[],
+): void {
+  state.ownedResources = ownedResourcesAfterSteps(state.ownedResources, steps, primaryNics);
+}
+
 /**
- * Returns the list of kernel objects that baton added, without the ones on a NIC that has disappeared. The NIC's sysctl
- * changes are kept with its ifindex, because it may only have been renamed and may return under its name.
+ * Forgets the kernel objects on a NIC that has disappeared. The NIC's sysctl changes are kept with its ifindex, because
+ * it may only have been renamed and may return under its name.
  */
-export function withoutNicResources(owned: OwnedResources, nic: string): OwnedResources {
-  return {
+export function forgetNicResources(state: Owner, nic: string): void {
+  const owned = state.ownedResources;
+  state.ownedResources = {
     ...owned,
     addresses: owned.addresses.filter((x) => x.nic !== nic),
     routes: owned.routes.filter((route) => route.nic !== nic),
     neighbours: owned.neighbours.filter((x) => x.nic !== nic),
     groups: owned.groups.filter((x) => x.nic !== nic),
   };
+}
+
+export function recordSysctlChanges(state: Owner, changes: readonly SysctlChange[]): void {
+  state.ownedResources = { ...state.ownedResources, settings: [...state.ownedResources.settings, ...changes] };
+}
+
+/** Forgets the sysctl changes that were restored, refused or replaced. */
+export function forgetSysctlChanges(state: Owner, isGone: (change: SysctlChange) => boolean): void {
+  const settings = state.ownedResources.settings.filter((change) => !isGone(change));
+  state.ownedResources = { ...state.ownedResources, settings };
 }

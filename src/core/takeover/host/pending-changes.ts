@@ -11,6 +11,11 @@ import { pendingChange } from '../switch/progress.js';
 
 type HostChange = Pick<Action & { kind: 'change-host' }, 'steps' | 'undo' | 'record'>;
 
+/** Uses up an ID. Kernel changes, writes of the gate, program runs and path tests share one sequence. */
+export function nextRequestId(state: TakeoverState): number {
+  return state.nextId++;
+}
+
 /**
  * Requests a kernel change and returns its ID. The netlink worker applies changes in request order, and `first` puts
  * this one ahead of the interface failovers of the same step.
@@ -21,7 +26,7 @@ export function requestKernelChange(
   change: HostChange,
   first = false,
 ): number {
-  const id = state.nextId++;
+  const id = nextRequestId(state);
   const next = first
     ? out.findIndex((known) => known.kind === 'change-host' && state.pending[known.id]?.for === 'net')
     : -1;

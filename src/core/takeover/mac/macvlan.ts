@@ -22,6 +22,7 @@ import type { RequestedAddressChange } from '../floating/state.js';
 import { requestKernelChange } from '../host/pending-changes.js';
 import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import type { MacvlanState } from './state.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 const RETRY_FIRST: Ms = 100;
 const RETRY_LONGEST: Ms = 60_000;
@@ -162,7 +163,7 @@ export function handleMacvlanChangeResult(context: TakeoverContext, name: string
   }
   known.retryAt = now + backOffDelayMs(known.refusals, RETRY_FIRST, RETRY_LONGEST);
   known.refusals++;
-  state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, known.retryAt);
+  evaluateBy(state.floating, known.retryAt);
   logEvent(context, {
     event: 'switch-failed',
     nic: name,

@@ -14,6 +14,7 @@ import { requestKernelChange } from '../host/pending-changes.js';
 import { routeHandlingOnFailover } from './nic-config.js';
 import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { PROMOTE_SECONDARIES_SYSCTL, type SysctlChange, sysctlStep } from '../host/settings.js';
+import { recordSysctlChanges } from '../host/owned-resources.js';
 
 /** The address flag IFA_F_SECONDARY. */
 const SECONDARY = 0x01;
@@ -32,13 +33,15 @@ export function enablePromoteSecondaries(context: TakeoverContext, nic: string, 
   if (observed === undefined || original === undefined || original === '1') return;
   const { ifindex } = observed;
   if (
-    state.ledger.settings.some((x) => x.nic === nic && x.ifindex === ifindex && x.name === PROMOTE_SECONDARIES_SYSCTL)
+    state.ownedResources.settings.some(
+      (x) => x.nic === nic && x.ifindex === ifindex && x.name === PROMOTE_SECONDARIES_SYSCTL,
+    )
   )
     return;
   if (state.settingsRefused?.includes(`${nic} ${ifindex} ${PROMOTE_SECONDARIES_SYSCTL}`) === true) return;
   if (!secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;
   const record: SysctlChange = { nic, ifindex, name: PROMOTE_SECONDARIES_SYSCTL, original, value: '1' };
-  state.ledger = { ...state.ledger, settings: [...state.ledger.settings, record] };
+  recordSysctlChanges(state, [record]);
   const steps = [sysctlStep(record, record.value)];
   requestKernelChange(
     context,

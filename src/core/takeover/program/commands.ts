@@ -14,6 +14,7 @@ import { hasProgramFailedOrExited, findProgramOfRun, findRunForProgram, programS
 import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
 import { commandOfWaitingRoute } from './waiting-route.js';
 import { findPackage } from '../../base/lookup.js';
+import { nextRequestId } from '../host/pending-changes.js';
 
 type Subject = Pick<
   TrackedProgramRun,
@@ -107,7 +108,7 @@ function requestRun(
   depth?: number,
 ): void {
   const { env, state, servingPermission, out } = context;
-  const id = `${env.incarnation}-${state.nextId++}`;
+  const id = `${env.incarnation}-${nextRequestId(state)}`;
   const run: ProgramRun = { id, ...subject, does, isBegun: false, outcome: null, isGone: false };
   if (does === 'halt' && !run.isCleanUp && isHealthyStop(context, programState, run.package))
     run.decidesIn = formatStateVersion(env.jobs[run.package]!.epoch!);
@@ -227,13 +228,13 @@ export function logProgramState(
   cause: Cause,
   text?: string,
 ): void {
-  const { told } = start;
-  if (told?.state === to) return;
-  start.told = { state: to, at: context.now };
-  const from = told?.state ?? (to === 'starting' ? 'halted' : undefined);
+  const { lastLogged } = start;
+  if (lastLogged?.state === to) return;
+  start.lastLogged = { state: to, at: context.now };
+  const from = lastLogged?.state ?? (to === 'starting' ? 'halted' : undefined);
   const evidence = {
     program: start.name,
-    ...(told && { afterMs: Math.round(context.now - told.at) }),
+    ...(lastLogged && { afterMs: Math.round(context.now - lastLogged.at) }),
     ...(text !== undefined && { text }),
   };
   logEvent(context, { event: 'program', package: start.package, ...(from && { from }), to, cause, evidence });

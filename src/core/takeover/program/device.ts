@@ -10,6 +10,7 @@ import type { TakeoverContext } from '../context.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { nextRequestId } from '../host/pending-changes.js';
 
 /** The exit codes of baton-device. */
 const FREE = 0;
@@ -41,7 +42,7 @@ export function checkDeviceIsFree(
   if (now < nextDeviceCheckAt(start)) return;
   const { package: owner, program, name, kind, rank } = start;
   const run: ProgramRun = {
-    id: `${env.incarnation}-${state.nextId++}`,
+    id: `${env.incarnation}-${nextRequestId(state)}`,
     package: owner,
     program,
     name,

@@ -22,6 +22,7 @@ import { addRun, ensureProgramState, removeRun, type TrackedProgramRun } from '.
 import { setDegradedReason } from './monitoring.js';
 import { handleWatchdogStatus } from './watchdog.js';
 import { batchIntervalMs } from '../../base/batching.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 type Request<Ask> = Extract<OperatorRequest, { ask: Ask }>;
 
@@ -85,7 +86,7 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   // Hundreds of programs may report every few seconds, so their reports are evaluated together.
   const dueAt = request.ask === 'agent-report' ? now + batchIntervalMs(context.env.cluster) : now;
   if (lastEvaluation) lastEvaluation.programsDueAt = Math.min(lastEvaluation.programsDueAt ?? dueAt, dueAt);
-  floating.lookAt = Math.min(floating.lookAt ?? dueAt, dueAt);
+  evaluateBy(floating, dueAt);
 }
 
 /**

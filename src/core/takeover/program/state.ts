@@ -17,7 +17,7 @@ export interface TrackedProgramRun extends ProgramRun {
    * On the record of a start command: the program's last logged state and the time of that log entry. It is absent if
    * an earlier daemon started the program.
    */
-  told?: { state: ProgramStatus['state']; at: Ms };
+  lastLogged?: { state: ProgramStatus['state']; at: Ms };
   /** Set once the run's processes have been told to terminate. `at-once` means SIGKILL without a preceding SIGTERM. */
   ending?: 'gently' | 'at-once';
   /** On the record of a start command: whether the program has failed and that failure has been counted. */

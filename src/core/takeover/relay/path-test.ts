@@ -31,6 +31,8 @@ import { answerFrame, answerRequest } from './path-answer.js';
 import { listenForTestFrames, localEnd, sendTestFrames } from './path-frames.js';
 import type { OwnPathTest, PathTestOutcome, PathTests } from './path-state.js';
 import type { OutgoingRelay } from './state.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
+import { nextRequestId } from '../host/pending-changes.js';
 
 /** The number of rounds with test frames. A further round collects the last reply. */
 const ATTEMPTS = 6;
@@ -151,13 +153,16 @@ function updateRelays(context: PathTestContext, { own }: PathTests): Set<string>
 }
 
 function settle({ state, now }: PathTestContext, relay: OutgoingRelay, result: PathTestOutcome): void {
-  if (relay.pathTest === 'running' || typeof result === 'object') state.floating.lookAt = state.dueAt = now;
+  if (relay.pathTest === 'running' || typeof result === 'object') {
+    evaluateBy(state.floating, now);
+    state.dueAt = now;
+  }
   relay.pathTest = result;
 }
 
 function newTest(context: PathTestContext, path: RelayPath, dueAt: Ms): OwnPathTest {
   const { env, state } = context;
-  const token = env.incarnation + (state.nextId++ % 2 ** 32).toString(16).padStart(8, '0');
+  const token = env.incarnation + (nextRequestId(state) % 2 ** 32).toString(16).padStart(8, '0');
   const mtu = localEnd(context, path)?.mtu ?? 0;
   const length = Math.max(PATH_TEST_HEAD_BYTES, Math.min(mtu, PATH_TEST_MAX_BYTES));
   return { path, token, length, round: 0, peerEnd: null, there: ARRIVAL.none, back: ARRIVAL.none, dueAt };

@@ -25,15 +25,16 @@ import {
   type RelayState,
 } from './state.js';
 import { hasMoveInProgress } from '../../membership/moves/move.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {
   const { env, state, now } = context;
-  if (env.heard.length > 0 && recordRelayReports(context)) state.floating.lookAt = now;
+  if (env.heard.length > 0 && recordRelayReports(context)) evaluateBy(state.floating, now);
   if (input.kind === 'agent-exited') handleDrainHookExited(context, input);
   if (input.kind === 'connections-counted') {
     handleConnectionsCounted(context, input);
-    state.floating.lookAt = now;
+    evaluateBy(state.floating, now);
   }
   if (input.kind === 'gate-lost' && !input.relaysRestored) markConnectionsAsLost(context);
   if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed')
@@ -48,7 +49,7 @@ function markConnectionsAsLost({ state, now }: TakeoverContext): void {
   for (const relay of Object.values(state.relays?.outgoing ?? {})) {
     if (relay.drainMs === undefined || !['listing', 'switching', 'draining'].includes(relay.step)) continue;
     relay.hasLostConnections = true;
-    state.floating.lookAt = now;
+    evaluateBy(state.floating, now);
   }
 }
 
@@ -62,7 +63,7 @@ function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): v
     const side = step === 'armed' || step === 'returning' ? 'incoming' : 'outgoing';
     const relay = state.relays?.[side][packageOfRelayId(id)];
     if (relay !== undefined) relay.isRefused = true;
-    state.floating.lookAt = now;
+    evaluateBy(state.floating, now);
   }
 }
 

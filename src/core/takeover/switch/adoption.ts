@@ -10,7 +10,7 @@ import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import type { SavedNetState } from '../daemon-run/earlier-run.js';
 import { withoutFloatingAddresses } from '../daemon-run/former-address.js';
-import { ownedResourcesAfterSteps } from '../host/owned-resources.js';
+import { forgetSysctlChanges, recordKernelSteps } from '../host/owned-resources.js';
 import { primaryNicNames, primaryAndStandbyNics } from '../host/own-nets.js';
 import { requestKernelChange } from '../host/pending-changes.js';
 import { emptyNicConfig } from '../nic-config/nic-config.js';
@@ -41,7 +41,7 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
       ? withCurrentLeases(context, own, withoutFloatingAddresses(context, known.portfolio))
       : found;
   net.nicConfig = withConfiguredAddresses(config, own);
-  const moved = state.ledger.addresses.map(({ address }) => address);
+  const moved = state.ownedResources.addresses.map(({ address }) => address);
   probeForAbsentAddresses(context, own, net, [...addressesOfNet(context, own), ...moved]);
   const addresses = net.nicConfig.addresses.map((x) => x.local);
   if (known) {
@@ -67,7 +67,7 @@ export function adoptNetAtStartup(context: TakeoverContext, own: NodeNet, net: N
  */
 export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
   const { env, state } = context;
-  const { addresses, routes, neighbours, groups, settings } = state.ledger;
+  const { addresses, routes, neighbours, groups, settings } = state.ownedResources;
   const isUnconfigured = ({ nic }: { nic: string }): boolean => !hasConfiguredNic(env.self, nic);
   const putBack = settings.filter((record) => isUnconfigured(record) && record.name !== ARP_IGNORE_SYSCTL);
   const steps: KernelNetworkChange[] = [
@@ -84,8 +84,8 @@ export function cleanUpUnconfiguredNics(context: TakeoverContext): void {
   if (steps.length === 0) return;
   if (addresses.some(isUnconfigured)) for (const net of Object.values(state.nets)) setAddressesOwed(net, true);
   const nics = [...new Set(steps.map(nicOfStep))];
-  state.ledger = ownedResourcesAfterSteps(state.ledger, steps, primaryNicNames(env.self));
-  state.ledger.settings = settings.filter((record) => !putBack.includes(record));
+  recordKernelSteps(state, steps, primaryNicNames(env.self));
+  forgetSysctlChanges(state, (record) => putBack.includes(record));
   logEvent(context, { event: 'mended', cause: 'left-by-earlier-run', evidence: { nics, steps: steps.length } });
   requestKernelChange(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps });
 }

@@ -178,7 +178,7 @@ function whyUnsuitable(context: TakeoverContext, own: NodeNet, nic: string): str
   if (own.standby.length === 0) return null;
   const leased = dhcpAddressOn(context, observed);
   if (!leased) return null;
-  const isAddedByBaton = context.state.ledger.addresses.some(
+  const isAddedByBaton = context.state.ownedResources.addresses.some(
     (added) => added.nic === nic && addressKey(added.address) === addressKey(leased),
   );
   return isAddedByBaton ? null : `${leased.local} on ${nic} was assigned by DHCP`;

@@ -62,7 +62,7 @@ function addressFromPrefix({ family, address, prefixLength }: IpPrefix): Address
 export function managedAddressKeys(context: TakeoverContext, own: NodeNet): Set<string> {
   const { state } = context;
   const mine = primaryAndStandbyNics(own);
-  const moved = state.ledger.addresses.filter((x) => mine.includes(x.nic)).map((x) => addressKey(x.address));
+  const moved = state.ownedResources.addresses.filter((x) => mine.includes(x.nic)).map((x) => addressKey(x.address));
   const addresses = own.addresses.filter(({ address }) => !isLeftToHost(context, state.nets[own.net], address));
   return new Set([...configuredAddressKeys({ ...own, addresses }), ...moved]);
 }
@@ -233,7 +233,7 @@ function isShared({ nextHops }: Route, nic: string): boolean {
  */
 function isJoinedByUs({ state }: TakeoverContext, own: NodeNet, group: string): boolean {
   const mine = primaryAndStandbyNics(own);
-  return state.ledger.groups.some((x) => x.group === group && mine.includes(x.nic));
+  return state.ownedResources.groups.some((x) => x.group === group && mine.includes(x.nic));
 }
 
 /**

@@ -47,7 +47,7 @@ function primaryMac(own: NodeNet, net: NetState): string | undefined {
  */
 export function learnOriginalMacs(context: TakeoverContext): void {
   const { env, state } = context;
-  state.remade = state.remade.filter((nic) => nic in env.moving);
+  state.nicsChangingMac = state.nicsChangingMac.filter((nic) => nic in env.moving);
   for (const own of env.self.nets) {
     const net = state.nets[own.net];
     if (!net || !usesMacFollow(context, own.net)) continue;
@@ -165,7 +165,7 @@ function changesFor(
  * observed again.
  */
 function markMacChanged({ state }: TakeoverContext, changes: readonly MacChange[]): void {
-  state.remade = [...new Set([...state.remade, ...changes.map(({ nic }) => nic)])];
+  state.nicsChangingMac = [...new Set([...state.nicsChangingMac, ...changes.map(({ nic }) => nic)])];
 }
 
 function changeToOriginalMac({ env }: TakeoverContext, net: NetState, nic: string): MacChange[] {

@@ -19,7 +19,7 @@ import { enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
 import { floatingAddresses } from '../floating/floating-address.js';
 import { neighborKey } from '../nic-config/identity.js';
 import { onlyMonitors } from '../host/involvement.js';
-import { ownedResourcesAfterSteps, type OwnedResources } from '../host/owned-resources.js';
+import { recordKernelSteps, type OwnedResources } from '../host/owned-resources.js';
 import { primaryNicNames, netsOfNic, primaryAndStandbyNics, otherObservedNics } from '../host/own-nets.js';
 import { requestKernelChange } from '../host/pending-changes.js';
 import { withAgedLifetimes, type NicConfig } from '../nic-config/nic-config.js';
@@ -103,7 +103,7 @@ export function addressMoveInput(
     usedByOtherNets: Object.values(state.nets).flatMap((other) =>
       other.net === own.net ? [] : [other.active, pendingChange(other)?.to ?? other.active],
     ),
-    ledger: ownedResourcesForNet(context, own),
+    ownedResources: ownedResourcesForNet(context, own),
     virtualIps: floatingAddresses(env.cluster).flatMap((floating) => (floating.net === own.net ? floating.prefix : [])),
     asksAgain: isDadRetryDue(context, net),
     expectsIfup: net?.hostScripts.expectsIfup === true,
@@ -117,14 +117,14 @@ export function addressMoveInput(
 function ownedResourcesForNet({ state }: TakeoverContext, own: NodeNet): OwnedResources {
   const needed = (nic: string): NicConfig[] =>
     Object.values(state.nets).flatMap((net) => (net.net !== own.net && net.active === nic ? net.nicConfig : []));
-  const { ledger } = state;
+  const { ownedResources } = state;
   return {
-    ...ledger,
-    routes: ledger.routes.filter(
+    ...ownedResources,
+    routes: ownedResources.routes.filter(
       (route) => !isCopiedRaRoute(route) || !needed(route.nic).some((x) => x.routes.some(isFromRouterAdvertisement)),
     ),
-    groups: ledger.groups.filter(({ nic, group }) => !needed(nic).some((x) => x.groups.includes(group))),
-    neighbours: ledger.neighbours.filter(
+    groups: ownedResources.groups.filter(({ nic, group }) => !needed(nic).some((x) => x.groups.includes(group))),
+    neighbours: ownedResources.neighbours.filter(
       ({ nic, neighbour }) =>
         !needed(nic).some((x) => x.neighbours.some((y) => neighborKey(y) === neighborKey(neighbour))),
     ),
@@ -221,7 +221,7 @@ export function finishNetChange(
 function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: PendingNetChange): void {
   const { env, state, now, out } = context;
   const { from, to, cause } = change;
-  state.ledger = ownedResourcesAfterSteps(state.ledger, change.steps, primaryNicNames(env.self));
+  recordKernelSteps(state, change.steps, primaryNicNames(env.self));
   net.active = to;
   net.outcomes.leftOn = null;
   // A repair that restores only the addresses that baton manages does not complete an unfinished move of the whole
@@ -282,8 +282,7 @@ function fail(
   net.dirty = true;
   // Steps that were not rolled back may have left items on the target interface. The next repair removes them.
   if (!undone) net.outcomes.leftOn = to;
-  if (!undone)
-    state.ledger = ownedResourcesAfterSteps(state.ledger, steps.slice(0, failed.step), primaryNicNames(env.self));
+  if (!undone) recordKernelSteps(state, steps.slice(0, failed.step), primaryNicNames(env.self));
   // The addresses are announced again from the old interface, because a neighbor may have learned the target's MAC
   // address while they were on the target.
   for (const address of addressesAddedTo(to, steps.slice(0, failed.step)))

@@ -25,7 +25,7 @@ export interface AddressMovePlanInput {
   beside: readonly NicObservation[];
   /** The shared standby interfaces that carry another network, or are about to. */
   usedByOtherNets?: readonly string[];
-  ledger: OwnedResources;
+  ownedResources: OwnedResources;
   /** The network's virtual IPs, which follow in a change of their own. */
   virtualIps?: readonly IpPrefix[];
   /** Whether the kernel should repeat duplicate address detection for IPv6 addresses that another host also used. */

@@ -152,7 +152,7 @@ function hasUniqueKey(route: Route, input: AddressMovePlanInput): boolean {
  */
 export function planAdvertisedRouteCopies(
   plan: KernelChangePlan,
-  { nicConfig, home, target, others, ledger }: AddressMovePlanInput,
+  { nicConfig, home, target, others, ownedResources }: AddressMovePlanInput,
 ): () => void {
   const there = new Set(
     readAdvertisedRoutes(target, home).map(({ destination, gateway }) => `${destination} ${gateway}`),
@@ -164,7 +164,7 @@ export function planAdvertisedRouteCopies(
     plan.push({ do: 'append-route', route: copy }, { do: 'delete-route', route: copy });
   }
   return () => {
-    for (const route of ledger.routes) {
+    for (const route of ownedResources.routes) {
       if (!isCopiedRaRoute(route) || !others.some(({ nic }) => nic === route.nic)) continue;
       plan.push({ do: 'delete-route', route }, { do: 'append-route', route });
     }

@@ -182,10 +182,10 @@ function noPrefixRouteFirst(toRemove: Address[]): Address[] {
  * Adds the steps that remove the network's permanent neighbor entries, and the copies that baton made, from its other
  * interfaces.
  */
-function removeOldNeighbors(plan: KernelChangePlan, { nicConfig, others, ledger }: AddressMovePlanInput): void {
+function removeOldNeighbors(plan: KernelChangePlan, { nicConfig, others, ownedResources }: AddressMovePlanInput): void {
   const permanent = new Set(nicConfig.neighbours.filter((x) => x.state & NUD_PERMANENT).map(neighborKey));
   for (const { nic, neighbours } of others) {
-    const copied = new Set(ledger.neighbours.filter((x) => x.nic === nic).map((x) => neighborKey(x.neighbour)));
+    const copied = new Set(ownedResources.neighbours.filter((x) => x.nic === nic).map((x) => neighborKey(x.neighbour)));
     for (const neighbour of neighbours) {
       const key = neighborKey(neighbour);
       const goes = copied.has(key) || (permanent.has(key) && (neighbour.state & NUD_PERMANENT) !== 0);
@@ -194,9 +194,9 @@ function removeOldNeighbors(plan: KernelChangePlan, { nicConfig, others, ledger 
   }
 }
 
-function leaveGroups(plan: KernelChangePlan, { others, ledger }: AddressMovePlanInput): void {
+function leaveGroups(plan: KernelChangePlan, { others, ownedResources }: AddressMovePlanInput): void {
   for (const { nic } of others) {
-    for (const { group } of ledger.groups.filter((x) => x.nic === nic)) {
+    for (const { group } of ownedResources.groups.filter((x) => x.nic === nic)) {
       plan.push({ do: 'leave-group', nic, group }, { do: 'join-group', nic, group });
     }
   }

@@ -272,7 +272,7 @@ function movedRoutesLost(
   const keyOn = (route: Route): string => routeKey(routeForNic(route, own.primary, active.nic));
   const there = new Set(active.routes.map(originalRoute).map(routeKey));
   // A package's route is left out, because the package's monitor checks it and it is removed when the package stops.
-  const ours = state.ledger.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE_PROTOCOL);
+  const ours = state.ownedResources.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE_PROTOCOL);
   const moved = new Set(
     ours
       .filter((route) => goesThrough(route, active.nic))
@@ -312,7 +312,7 @@ function findDrift(
   // matching route on another interface is one that baton moved and another program put back.
   if (net.active !== own.primary) {
     lost.push(...movedRoutesLost(context, own, active, wanted));
-    const joined = context.state.ledger.groups.flatMap(({ nic, group }) => (nic === active.nic ? [group] : []));
+    const joined = context.state.ownedResources.groups.flatMap(({ nic, group }) => (nic === active.nic ? [group] : []));
     ended.push(...joined.filter((group) => wanted.groups.includes(group) && !active.groups.includes(group)));
     const moved = new Set(
       wanted.routes.map((route) => canonicalRouteText(routeForNic(route, own.primary, active.nic))),

@@ -86,7 +86,7 @@ describe('invalid input has no effect (S5)', () => {
       fabric.run(2 * env.cluster.timing.nodeTimeoutMs);
     }
     inject(fabric, 'eth0', own);
-    expect(state.double).toBe(null);
+    expect(state.clone).toBe(null);
   });
 
   it('a link probe is accepted only once, only by its own NIC, and only by the daemon that it names', () => {

@@ -174,7 +174,7 @@ describe('floating addresses across a daemon restart', () => {
 
   it("the saved run records (switch.json and ledger.json) do not list floating addresses among the node's own addresses", () => {
     const bench = running();
-    const record = JSON.stringify([bench.state.ledger, bench.state.nets]);
+    const record = JSON.stringify([bench.state.ownedResources, bench.state.nets]);
     for (const address of BOTH) expect(record).not.toContain(`"${address}"`);
   });
 });

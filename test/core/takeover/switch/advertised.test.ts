@@ -45,7 +45,7 @@ describe('a route learned from router advertisements', () => {
     bench.kernel.routes.push(structuredClone(LEARNT));
     bench.carrier('eth0', true);
     expect(defaultRoutes(bench)).toEqual(['fe80::fe eth0 1800']);
-    expect(bench.state.ledger.routes.filter((x) => x.destination === '::/0')).toEqual([]);
+    expect(bench.state.ownedResources.routes.filter((x) => x.destination === '::/0')).toEqual([]);
     expect(bench.events('mended', 'not-moved')).toEqual([]);
   });
 

@@ -41,7 +41,7 @@ function plan(
     others: ['eth0', 'eth1'].filter((nic) => nic !== target).flatMap((nic) => seen[nic] ?? []),
     gone: [],
     beside: [seen['mgmt0']!],
-    ledger,
+    ownedResources: ledger,
     asksAgain: false,
   });
 }
