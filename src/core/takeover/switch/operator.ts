@@ -126,7 +126,7 @@ function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-
   const held = state.locks[nic];
   if (held && held.owner !== owner) return refusal('locked', `${nic} ${lockedByText(held.owner, held.reason)}`);
   const span = forMs === undefined ? 'until it is unlocked' : `for ${formatLockDuration(forMs)}`;
-  const text = `${nic} is excluded from automatic failover ${span}. Addresses still move away from it if it loses carrier`;
+  const text = `${nic} ${request.dryRun ? 'would be' : 'is'} excluded from automatic failover ${span}. Addresses still move away from it if it loses carrier`;
   if (request.dryRun) return { ok: true, text };
   state.locks[nic] = forMs === undefined ? { owner, reason } : { owner, reason, until: now + forMs };
   for (const net of Object.values(state.nets)) net.dirty = true;
