@@ -1,4 +1,8 @@
 # An operator has moved a database and its only dependent. The dependent then dies, and cannot start there again.
+#
+#      client ── switch ─┬─ alpha
+#                        ├─ beta
+#                        └─ gamma
 title: a moved group fails over once its only dependent has failed
 labs: [simulator]
 why: the steps are timed against the back-off, which needs an exact clock
