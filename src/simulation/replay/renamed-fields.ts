@@ -32,7 +32,7 @@ function renameInTakeover(takeover: NodeState['takeover']): void {
 }
 
 function renameInReachability({ probes, packages }: NodeState['reachability']): void {
-  for (const probe of probes) move(probe, 'told', 'peerResults');
+  for (const probe of probes ?? []) move(probe, 'told', 'peerResults');
   for (const { clients } of Object.values(packages))
     for (const port of Object.values(clients?.ports ?? {})) move(port, 'told', 'peerResults');
 }
@@ -40,7 +40,7 @@ function renameInReachability({ probes, packages }: NodeState['reachability']): 
 function renameInReconfig(change: NodeState['change']): void {
   move(change, 'word', 'ownReport');
   move(change, 'words', 'peerReports');
-  for (const text of Object.values(change.texts)) move(text, 'leaves', 'chunks');
+  for (const text of Object.values(change.texts ?? {})) move(text, 'leaves', 'chunks');
   for (const owner of [...change.pendingRequests, change.watch?.back, change.draftCheck])
     move(owner ?? {}, 'survey', 'validation');
 }
