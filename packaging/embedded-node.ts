@@ -110,6 +110,25 @@ function condaLicenses(node: TargetNode): BundledComponent[] {
     });
 }
 
+/** Returns the OpenSSL that is linked into the binary, as in a build from nodejs.org, or nothing if it is a shared library. */
+function builtInOpenSsl(node: TargetNode): BundledComponent[] {
+  const question = 'JSON.stringify([process.versions.openssl, process.config.variables.node_shared_openssl])';
+  const [build, isShared] = JSON.parse(runTool(node.executable, ['-p', question])) as [string, boolean];
+  if (isShared) return [];
+  // Some builds add a suffix, as in 3.0.15+quic, which no advisory names.
+  const version = build.split('+')[0]!;
+  return [
+    {
+      name: 'openssl',
+      version,
+      license: 'Apache-2.0',
+      purl: `pkg:generic/openssl@${version}`,
+      title: `OpenSSL ${version} (Apache-2.0)`,
+      terms: 'OpenSSL is a part of the Node.js binary. The license of Node.js includes its terms.',
+    },
+  ];
+}
+
 /** Returns the license texts for everything that `embedNode` adds. Throws a `PackagingError` if one is missing. */
 export function nodeLicenses(node: TargetNode): BundledComponent[] {
   if (existsSync(join(node.prefix, 'conda-meta'))) return condaLicenses(node);
@@ -128,5 +147,6 @@ export function nodeLicenses(node: TargetNode): BundledComponent[] {
       title: `Node.js ${node.version}`,
       terms: readFileSync(found, 'utf8'),
     },
+    ...builtInOpenSsl(node),
   ];
 }

@@ -49,7 +49,9 @@ export const HARDENED_STEPS: Record<string, DebTestStep> = {
   async 'the package installs on hardened servers, and lists its components'({ alpha, beta }) {
     for (const on of [alpha, beta])
       for (const line of [HARDEN, START_SERVICE, `dpkg -i ${debPathPattern(DEB_VERSIONS.first)}`]) run(on, line);
-    assert.match(alpha.run('cat /usr/share/doc/baton/sbom.cdx.json'), /"pkg:npm\/yaml@/);
+    const components = alpha.run('cat /usr/share/doc/baton/sbom.cdx.json');
+    for (const name of ['"pkg:npm/yaml@', '"cpe:2.3:a:nodejs:node.js:', '"cpe:2.3:a:openssl:openssl:'])
+      assert.ok(components.includes(name), `The bill of materials lacks ${name}`);
   },
 
   async 'init names the noexec mount'({ alpha }) {
