@@ -211,6 +211,18 @@ test.each([
   expect(writers.filter((path) => !/\/(state|adoption)\.ts$/.test(path))).toEqual([`src/core/${stage}/${owner}`]);
 });
 
+test('only its owner names the writable type of a record of the membership state, as src/README.md lists them', () => {
+  const state = 'src/core/membership/state.ts';
+  const records = [...textOf(state).matchAll(/readonly (\w+): Readonly<(\w+)>;/g)];
+  expect(records.length).toBeGreaterThan(10);
+  const rows = textOf('src/README.md').split('\n');
+  for (const [, record, type] of records) {
+    const owner = rows.find((row) => row.startsWith(`| \`${record}\` |`))?.match(/`([\w/-]+\.ts)`/)?.[1];
+    const users = product.filter((path) => path !== state && new RegExp(`\\b${type}\\b`).test(textOf(path)));
+    expect(users, record).toEqual([`src/core/membership/${owner}`]);
+  }
+});
+
 describe('import cycles', () => {
   test('product files have no import cycles, including type-only imports', () => {
     expect(circlesIn(new Map(product.map((path) => [path, importsOf(path).map(({ module }) => module)])))).toEqual([]);

@@ -44,7 +44,12 @@ export class ChangedPackageTracker {
   /** Returns the names of the packages that may have changed since the last call. */
   take(now: Ms, input: Input, isCutOff: boolean): string[] | 'all' {
     const { cluster, state } = this.#node;
-    const shared: unknown[] = [cluster, state.membership.record.document, isCutOff, state.membership.strandedNets];
+    const shared: unknown[] = [
+      cluster,
+      state.membership.record.document,
+      isCutOff,
+      state.membership.fitness.strandedNets,
+    ];
     const isHeartbeat = input.kind === 'datagram-received' || input.kind === 'serial-received';
     let hasLostPeer = false;
     for (const name in state.health.peers) {

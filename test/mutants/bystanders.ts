@@ -5,7 +5,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
   {
     name: 'role-stays-on-standby',
     plants: "the active node never asks for the coordinator's role",
-    edits: [{ file: 'src/core/membership/member.ts', find: 'shouldSeekRole(context);', replace: 'false;' }],
+    edits: [{ file: 'src/core/membership/member.ts', find: 'shouldSeekRole(context)', replace: 'false' }],
     caughtBy: ['S25'],
     aim: 'bystanders',
     seed: 1,
@@ -16,7 +16,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/elections/role-transfer.ts',
-        find: "  state.election = { role: 'follower' };\n",
+        find: '  abandonRole(state);\n',
         replace:
           "  enqueueWithoutWaitingForDisk(state, to, { kind: 'transfer', term, echo: { incarnation, sequence }, version: election.committed });\n  if (now > 0) return;\n",
       },

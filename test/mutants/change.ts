@@ -154,7 +154,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/activation.ts',
-        find: '    if (isOverdue) membershipState.forgone = revision;\n',
+        find: '    if (isOverdue) gaveUpFetchingRevision(membershipState.fitness, revision);\n',
         replace: '',
       },
     ],

@@ -8,8 +8,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/member.ts',
-        find: '  state.heardAt = now;\n  state.answeredAt = now;\n  resetElectionTimer(context);',
-        replace: '  state.heardAt = now;\n  state.answeredAt = now - 5000;\n  resetElectionTimer(context);',
+        find: '  beginListening(state.contact, now);',
+        replace: '  beginListening(state.contact, now);\n  state.contact.answeredAt = now - 5000;',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -22,8 +22,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/replication/outbox.ts',
-        find: '  state.outbox.push({ after: state.storeId, to, message, again: isResend });',
-        replace: '  state.outbox.push({ after: state.storedId, to, message, isResend });',
+        find: '{ after: state.storage.lastRequestedId, to, message, again: isResend }',
+        replace: '{ after: state.storage.lastStoredId, to, message, isResend }',
       },
     ],
     caughtBy: ['S1', 'S4', 'L3', 'S9', 'S11'],
@@ -64,8 +64,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/elections/election.ts',
-        find: 'becomeCoordinator(context, lastAnsweredAt + maxLeaseExpiryMs(env, document));',
-        replace: 'becomeCoordinator(context, Math.min(context.now, lastAnsweredAt + maxLeaseExpiryMs(env, document)));',
+        find: 'lastAnsweredAt + maxLeaseExpiryMs(env, document)',
+        replace: 'Math.min(context.now, lastAnsweredAt + maxLeaseExpiryMs(env, document))',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],

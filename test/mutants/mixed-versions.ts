@@ -44,6 +44,27 @@ import { upgradeStatus } from '../../../src/client/released-status.js';`,
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },
+      // Versions up to 0.10.0 keep these fields at the top of the membership state.
+      {
+        file: 'src/simulation/invariant/checked-shortcuts.ts',
+        find: 'invalidateHeader(membership.fitness);',
+        replace: 'if (membership.fitness) invalidateHeader(membership.fitness); else membership.words = [];',
+      },
+      {
+        file: 'src/simulation/invariant/no-needless-outage.ts',
+        find: 'state?.contact.coordinator',
+        replace: '(state?.contact ?? state)?.coordinator',
+      },
+      {
+        file: 'src/simulation/invariant/no-quorum-no-service.ts',
+        find: 'machine.state.membership.lease.restart',
+        replace: '(machine.state.membership.lease.restart ?? machine.state.membership.restart)',
+      },
+      {
+        file: 'src/simulation/invariant/provider-commands.ts',
+        find: 'membership.lease.restart',
+        replace: '(membership.lease.restart ?? membership.restart)',
+      },
       // Each daemon keeps the uptime log of its own version.
       {
         file: 'src/simulation/invariant/no-false-downtime.ts',

@@ -129,9 +129,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a node that repeatedly loses its lease keeps its packages',
     edits: [
       {
-        file: 'src/core/membership/peers/node-fitness.ts',
-        find: '  return lapses.length === LEASE_LOSS_LIMIT && now',
-        replace: '  return lapses.length > LEASE_LOSS_LIMIT && now',
+        file: 'src/core/membership/peers/fitness-state.ts',
+        find: '  return leaseLosses.length === LEASE_LOSS_LIMIT && now',
+        replace: '  return leaseLosses.length > LEASE_LOSS_LIMIT && now',
       },
     ],
     caughtBy: ['L1'],

@@ -117,7 +117,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     plants: 'a node keeps its cluster state if that of a later force has a lower revision number',
     edits: [
       {
-        file: 'src/core/membership/replication/durable.ts',
+        file: 'src/core/membership/replication/adoption.ts',
         find: '<= 0) return false;',
         replace:
           '<= 0 || (document.version.revision || Infinity) < state.record.document?.version.revision) return false;',

@@ -17,7 +17,7 @@ import { fenceStatuses } from './fencing/fence.js';
 import { failedTestsByNode, recordLeaseLoss, updateSlowNodeAlarm } from './peers/node-fitness.js';
 import { nodesBlockingFormation } from './elections/formation.js';
 import { findOldClusterOnArbiter } from './arbiter/former-cluster.js';
-import { currentLeaseEnd } from './leases/lease.js';
+import { renewAndGetLeaseEnd } from './leases/lease.js';
 import { absentVoters, allBut, isArbiterReached } from './voters/reachable-voters.js';
 import { majorityLeaseEnd } from './elections/role.js';
 import { isQuorum, isVoter, voterNames } from './voters/quorum.js';
@@ -35,6 +35,7 @@ import type { AlarmFacts } from '../reporting/alarm.js';
 import { hasPingTargets } from '../health/poller/bridged.js';
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import type { QuorumWait } from '../reporting/status-details.js';
+import { stepEnded, quorumWasPresent } from './last-step.js';
 
 /**
  * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact
@@ -42,7 +43,7 @@ import type { QuorumWait } from '../reporting/status-details.js';
  */
 export function currentCoordinator({ env, state, now }: MembershipContextWithoutActions): string | null {
   if (state.election.role === 'coordinator') return env.self.name;
-  const { coordinator, coordinatorHeardAt } = state;
+  const { coordinator, coordinatorHeardAt } = state.contact;
   return now - coordinatorHeardAt < env.cluster.timing.nodeTimeoutMs ? coordinator : null;
 }
 
@@ -51,7 +52,7 @@ export function hasQuorum(context: MembershipContextWithoutActions): boolean {
   const { env, state, now } = context;
   const { election } = state;
   if (election.role === 'coordinator') return now < majorityLeaseEnd(env, state, election);
-  const isInContact = state.append !== null || state.roleOffer !== undefined || state.kind === 'solo';
+  const isInContact = state.follower.append !== null || state.roleTransfer.offer !== undefined || state.kind === 'solo';
   return currentCoordinator(context) !== null && isInContact;
 }
 
@@ -60,7 +61,7 @@ function findQuorumWait(context: MembershipContextWithoutActions): QuorumWait | 
   const { env, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
-  if (state.hasLastWriteFailed) return { code: 'state-directory', voters: [] };
+  if (state.storage.hasLastWriteFailed) return { code: 'state-directory', voters: [] };
   if (state.kind === 'solo')
     return { code: 'ping-target', voters: [...otherNodeNames(env)], hasTargets: hasPingTargets(env) };
   if (document === null) return waitingToForm(context);
@@ -68,7 +69,7 @@ function findQuorumWait(context: MembershipContextWithoutActions): QuorumWait | 
   if (document.alone === true) return { code: 'operator', voters: [] };
   const voters = absentVoters(env, state, document);
   if (isWaitingForPeersAfterBoot(context, document))
-    return { code: 'start-wait', voters, seconds: Math.ceil((state.patientUntil - now) / 1000) };
+    return { code: 'start-wait', voters, seconds: Math.ceil((state.campaign.startWaitEndsAt - now) / 1000) };
   if (isQuorum(document.voters, allBut(voters))) return waitingForElection(context, document);
   const areBack = voters.every((name) => name === env.self.name || state.peers[name]?.health === 'alive');
   if (areBack) return { code: 'lost-state', voters };
@@ -124,45 +125,43 @@ function waitingToForm(context: MembershipContextWithoutActions): QuorumWait {
 /** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
 export function logMembershipChanges(context: MembershipContext): void {
   const { state, now, out } = context;
-  const { told } = state;
+  const { lastStep } = state;
   const { role } = state.election;
-  if (role !== told.role) {
+  if (role !== lastStep.role) {
     const evidence = {
       term: state.record.term,
       version: formatStateVersion(clusterStateVersionInRecord(state.record)),
     };
     const cause = causeOfRole(state);
-    out.push({ kind: 'journal', entry: { at: now, event: 'role', from: told.role, to: role, cause, evidence } });
-    told.role = role;
+    out.push({ kind: 'journal', entry: { at: now, event: 'role', from: lastStep.role, to: role, cause, evidence } });
   }
   const coordinator = currentCoordinator(context);
-  if (coordinator !== told.coordinator) {
+  if (coordinator !== lastStep.coordinator) {
     const ends = {
-      ...(told.coordinator !== null && { from: told.coordinator }),
+      ...(lastStep.coordinator !== null && { from: lastStep.coordinator }),
       ...(coordinator !== null && { to: coordinator }),
     };
     const cause = coordinator === null ? 'silent' : 'heard';
     const evidence = { term: state.record.term };
     out.push({ kind: 'journal', entry: { at: now, event: 'coordinator', ...ends, cause, evidence } });
-    told.coordinator = coordinator;
   }
-  const hasLease = currentLeaseEnd(context) !== null;
-  if (hasLease !== told.lease) {
+  const hasLease = renewAndGetLeaseEnd(context) !== null;
+  if (hasLease !== lastStep.hasLease) {
     const [from, to] = hasLease ? ['over', 'valid'] : ['valid', 'over'];
     const cause = hasLease ? 'granted' : 'not-renewed';
     const evidence = { end: state.lease.end, term: state.lease.term };
     out.push({ kind: 'journal', entry: { at: now, event: 'lease', from, to, cause, evidence } });
-    told.lease = hasLease;
     if (!hasLease) recordLeaseLoss(context);
   }
   reportVoters(context);
+  stepEnded(lastStep, { role, coordinator, hasLease, voters: state.record.document?.voters ?? null });
   updateSlowNodeAlarm(context);
   reviewAlarms(context);
 }
 
-function causeOfRole({ election, roleOffer }: MembershipState): Cause {
+function causeOfRole({ election, roleTransfer }: MembershipState): Cause {
   if (election.role === 'coordinator') return election.inheritedLeaseEnd === undefined ? 'elected' : 'role-transferred';
-  if (election.role === 'follower') return roleOffer === undefined ? 'follows' : 'role-transferred';
+  if (election.role === 'follower') return roleTransfer.offer === undefined ? 'follows' : 'role-transferred';
   return 'no-coordinator';
 }
 
@@ -171,12 +170,11 @@ function reportVoters({ state, now, out }: MembershipContext): void {
   const {
     record: { document },
     election,
-    told,
+    lastStep,
   } = state;
-  if (document === null || document.voters === told.voters) return;
-  const from = told.voters === null ? null : votersText(told.voters);
+  if (document === null || document.voters === lastStep.voters) return;
+  const from = lastStep.voters === null ? null : votersText(lastStep.voters);
   const to = votersText(document.voters);
-  told.voters = document.voters;
   if (from === null || from === to) return;
   const cause = document.voters.previous === undefined ? 'final' : 'joint';
   const why = election.role === 'coordinator' && cause === 'joint' ? { why: whyText(election.why) } : {};
@@ -201,9 +199,9 @@ function reviewAlarms(context: MembershipContext): void {
   const { arbiter, record } = state;
   const waiting = findQuorumWait(context);
   if (waiting === undefined) clearAlarm(context, 'no-quorum');
-  else if (now >= state.quorumMissedAt + env.cluster.timing.nodeTimeoutMs)
+  else if (now >= state.lastStep.quorumMissedAt + env.cluster.timing.nodeTimeoutMs)
     raiseAlarm(context, 'no-quorum', 'no-quorum', waiting);
-  if (waiting === undefined) state.quorumMissedAt = now;
+  if (waiting === undefined) quorumWasPresent(state.lastStep, now);
   if (arbiter !== null) {
     reviewArbiterAlarms(context, arbiter);
     const listed = record.document?.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
@@ -260,17 +258,21 @@ function findArbiterFailure({
 /** Returns the times at which the reported state can change without any input. */
 export function membershipStatusChangeTimes({ env, state }: MembershipContextWithoutActions): Ms[] {
   const { nodeTimeoutMs } = env.cluster.timing;
-  return [state.coordinatorHeardAt + nodeTimeoutMs, state.lease.end, state.quorumMissedAt + nodeTimeoutMs];
+  return [
+    state.contact.coordinatorHeardAt + nodeTimeoutMs,
+    state.lease.end,
+    state.lastStep.quorumMissedAt + nodeTimeoutMs,
+  ];
 }
 
 export function buildMembershipStatus(context: MembershipContextWithoutActions): MembershipStatus | null {
   const { state, now } = context;
   if (state.kind === 'off') return null;
   const { election, record, arbiter } = state;
-  const end = currentLeaseEnd(context);
+  const end = renewAndGetLeaseEnd(context);
   const failedTests = failedTestsByNode(context.env, state);
   const cannotNotify = Object.keys(state.peers).filter((name) => state.peers[name]!.healthFlags.cannotNotify);
-  if (state.cannotNotify) cannotNotify.push(context.env.self.name);
+  if (state.fitness.cannotNotify) cannotNotify.push(context.env.self.name);
   const waiting = findQuorumWait(context);
   return {
     coordinator: currentCoordinator(context),
@@ -290,7 +292,7 @@ export function buildMembershipStatus(context: MembershipContextWithoutActions):
       previousVoters: voterNames(record.document.voters.previous),
     }),
     ...(waiting !== undefined && isLeftOut(context) && { isLeftOut: true }),
-    ...(state.wasElected && { wasElected: true }),
+    ...(state.campaign.wasElected && { wasElected: true }),
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
     fences: fenceStatuses(context),
     ...(Object.keys(failedTests).length > 0 && { failedTests }),
@@ -315,7 +317,7 @@ function committedText({ election, lease }: MembershipState): string | null {
 /** Returns whether the online peers show that the cluster may have gone on without this node. */
 function isLeftOut({ env, state, now }: MembershipContextWithoutActions): boolean {
   // This node learns of that coordinator through pre-votes, which may be 1.5 times `nodeTimeout` apart.
-  if (now - (state.peerAnsweredCoordinatorAt ?? NEVER) < 3 * env.cluster.timing.nodeTimeoutMs) return true;
+  if (now - (state.campaign.peerAnsweredCoordinatorAt ?? NEVER) < 3 * env.cluster.timing.nodeTimeoutMs) return true;
   const version = clusterStateVersionInRecord(state.record);
   return Object.values(state.peers).some(
     ({ health, header }) => health === 'alive' && header !== null && compareVersions(header.version, version) > 0,

@@ -49,7 +49,7 @@ function observations(context: ReachabilityContext, probed: ProbedPackage, port:
     const check = probe?.isVerified ? resultOnNode(context, probe, node, active) : null;
     if (port.protocol === 'udp' && check !== null)
       return { node, check, result: check.result === 'passes' || check.result === 'fails' ? check.result : 'pending' };
-    if (!mayConnect(probed, port) || !membership.peers[node]?.abilities.observesPorts) return [];
+    if (!mayConnect(probed, port) || !membership.peers[node]?.capabilities.observesPorts) return [];
     return {
       node,
       check,

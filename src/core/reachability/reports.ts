@@ -67,7 +67,7 @@ export function resultOnNode(
 ): NodeResult | null {
   if (node === env.self.name) return reportedResult(probe.own);
   const peer = membership.peers[node];
-  if (!peer?.abilities.probesReachability) return null;
+  if (!peer?.capabilities.probesReachability) return null;
   const last = state.reporters[node]?.incarnation === peer.incarnation ? state.reporters[node] : undefined;
   // A peer can stay online through the serial line, which carries no reports.
   if (last && now - last.at > 2 * env.cluster.timing.nodeTimeoutMs + RECENT_MS) return null;

@@ -26,6 +26,7 @@ import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
 import type { NodeEnvironment } from '../environment.js';
 import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';
 import { loadConfigText } from './config-transfer.js';
+import { gaveUpFetchingRevision } from '../membership/peers/fitness-state.js';
 
 /**
  * A coordinator grants no leases while it cannot fetch the configuration named in the cluster state. After this many
@@ -119,7 +120,7 @@ function activateKnownRevision(
   if (change === null) {
     if (state.texts[id]?.is === 'being-read') return true;
     const isOverdue = now - at >= FETCH_GIVE_UP_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
-    if (isOverdue) membershipState.forgone = revision;
+    if (isOverdue) gaveUpFetchingRevision(membershipState.fitness, revision);
     const facts = { revision: number, problems: reading?.problems ?? null };
 
     if (compareRevisions(suspendedRevision(env, membershipState), revision) === 0) {
@@ -206,7 +207,7 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
     state.ownReport = report;
     setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));
     const leads = membershipState.election.role === 'coordinator' || membershipState.kind === 'off';
-    const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.coordinator);
+    const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.contact.coordinator);
     for (const node of listeners) sendToPeer(env, health, now, node, [], out, true);
   }
   return runsKnownRevision && !isClear;

@@ -95,7 +95,7 @@ function needsJointRestart(
     now - peerInfo(health, node).otherFileAt < env.cluster.timing.nodeTimeoutMs;
   // Versions up to 0.6.0 restart as soon as enough nodes have the draft.
   const hasOlderPeer = Object.values(membershipState.peers).some(
-    ({ header, abilities }) => header && /^0\.[1-6]\./.test(abilities.version),
+    ({ header, capabilities }) => header && /^0\.[1-6]\./.test(capabilities.version),
   );
   const lacksCoordinator = membershipState.kind === 'off' || now >= submission.ledAt + coordinatorTimeoutMs(context);
   if (needsRestart || hasOlderPeer || agreeing.some(runsDraft)) return true;

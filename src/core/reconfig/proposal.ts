@@ -178,7 +178,7 @@ function quorumSwitchBlocker(
   for (const node of otherNodeNames(env).filter((name) => nodes.includes(name))) {
     if (peers[node]?.health !== 'alive')
       return `a change to or from quorum: none requires all nodes to be online with the same configuration, but ${node} is not`;
-    if (peers[node].abilities.keepsServing) continue;
+    if (peers[node].capabilities.keepsServing) continue;
     if (quorum === 'begins')
       return `${node} runs a version of baton that cannot switch to a quorum while it runs. Upgrade that node first`;
     if (!isColdAllowed)

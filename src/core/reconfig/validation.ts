@@ -109,8 +109,8 @@ function localValidationResult(
   const outdated = NEWER_VALUES.flatMap(({ flag, what, since, older }) =>
     (change?.[flag] ? change.nodes : []).flatMap((node) => {
       const peer = membership.peers[node];
-      if (!peer?.header || !older.test(peer.abilities.version)) return [];
-      return `${what} needs baton ${since} on every node, but ${node} has ${peer.abilities.version}. Upgrade that node first`;
+      if (!peer?.header || !older.test(peer.capabilities.version)) return [];
+      return `${what} needs baton ${since} on every node, but ${node} has ${peer.capabilities.version}. Upgrade that node first`;
     }),
   );
   // The warnings about a draft are the reasons why this node can only restart with it.

@@ -74,7 +74,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((number) => parseInt(number));
   const relays = KNOWS_RELAYS | (kernelRefusesRelays ? KERNEL_REFUSES_RELAYS : 0);
   return {
-    kind: PART_KIND.abilities,
+    kind: PART_KIND.capabilities,
     bytes: Uint8Array.of(
       ALWAYS_SUPPORTED | relays,
       major,
@@ -86,7 +86,7 @@ export function encodeCapabilities(version: string, kernelRefusesRelays = false)
 }
 
 export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabilities {
-  const bytes = parts.find(({ kind }) => kind === PART_KIND.abilities)?.bytes;
+  const bytes = parts.find(({ kind }) => kind === PART_KIND.capabilities)?.bytes;
   if (bytes === undefined) return NO_CAPABILITIES;
   const flags = bytes[0] ?? 0;
   return {

@@ -80,17 +80,17 @@ export interface NodeHealthFlags {
   /** Whether the node's notifications are failing, so that another node should send them. */
   cannotNotify?: true;
   /** Absent if no test fails. */
-  failedTests?: ReadinessTest[];
+  failedTests?: readonly ReadinessTest[];
   /** The node's networks, by index, whose clients are cut off although an interface works. Absent if there is none. */
-  strandedNets?: number[];
+  strandedNets?: readonly number[];
   /** The whole seconds for which the node has run since its boot without meeting its peer (rule O9). */
   newcomerForS?: number;
   /** Absent if no route is missing. */
-  missingRoutes?: MissingRoute[];
+  missingRoutes?: readonly MissingRoute[];
   /** A value of `ISOLATION`. It is absent instead of `none`. */
   isolation?: number;
   /** Absent if no address is refused. */
-  refusals?: ReportedRefusal[];
+  refusals?: readonly ReportedRefusal[];
 }
 
 export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };

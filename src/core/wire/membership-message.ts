@@ -107,7 +107,7 @@ export interface StateChunkMessage {
    * Whether the cluster state comes from a node that is forming or force-starting the cluster, rather than from a
    * coordinator.
    */
-  founds: boolean;
+  isFounding: boolean;
   term: number;
   version: WireStateVersion;
   index: number;
@@ -330,7 +330,7 @@ export function encodeMembershipMessage(message: MembershipMessage, packages: re
       return writer.hex(message.storageId, 16).number(message.round, 6).time(message.ageMs).part(PART_KIND.reply);
     case 'piece':
       writer
-        .number(message.founds ? 1 : 0, 1)
+        .number(message.isFounding ? 1 : 0, 1)
         .number(message.term, 6)
         .version(message.version);
       return writer.number(message.index, 2).number(message.count, 2).text(message.text).part(PART_KIND.piece);
@@ -380,10 +380,10 @@ function readMessage(kind: number, reader: Reader, packages: readonly string[]):
       return { kind: 'reply', pre, yes, term, storageId, round, ageMs: reader.time() };
     }
     case PART_KIND.piece: {
-      const [founds, term, version] = [reader.flag(), reader.number(6), reader.version()];
+      const [isFounding, term, version] = [reader.flag(), reader.number(6), reader.version()];
       const [index, count] = [reader.number(2), reader.number(2)];
       if (count === 0 || count > MAX_CHUNKS || index >= count) return null;
-      return { kind: 'piece', founds, term, version, index, count, text: reader.text() };
+      return { kind: 'piece', isFounding, term, version, index, count, text: reader.text() };
     }
     case PART_KIND.earlyAck:
       return { kind: 'early-ack', term: reader.number(6), echo: reader.echo(), storageId: reader.hex(16) };
@@ -407,7 +407,7 @@ export function serializeClusterState(document: unknown): string {
 /** Splits the serialized cluster state into chunks that each fit in one heartbeat part. */
 export function splitIntoStateChunks(
   text: string,
-  head: Pick<StateChunkMessage, 'founds' | 'term' | 'version'>,
+  head: Pick<StateChunkMessage, 'isFounding' | 'term' | 'version'>,
 ): StateChunkMessage[] {
   const count = Math.max(1, Math.ceil(text.length / CHUNK_MAX_BYTES));
   return Array.from({ length: count }, (_, index) => ({

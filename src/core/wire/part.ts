@@ -27,7 +27,7 @@ export const PART_KIND = {
   /** The sender's health flags, which the membership stage sends alongside the heartbeat header. */
   healthFlags: 23,
   /** The sender's capabilities, which the membership stage sends alongside the heartbeat header. */
-  abilities: 24,
+  capabilities: 24,
   /** A voter's acknowledgment of an append that it cannot answer until its disk has completed a write. */
   earlyAck: 25,
   /**

@@ -56,8 +56,8 @@ export class PeerChannel<Message> {
       const { node } = peer;
       const incarnation = health.sessions[node]?.accepted;
       const isThere = peer.health === 'alive' || peer.health === 'suspect';
-      const abilities = membership.peers[node]?.abilities;
-      if (!isThere || !incarnation || !abilities || !this.#format.isUnderstoodBy(abilities)) return [];
+      const capabilities = membership.peers[node]?.capabilities;
+      if (!isThere || !incarnation || !capabilities || !this.#format.isUnderstoodBy(capabilities)) return [];
       const paths = peer.paths.map((key) => health.paths[key]!).filter((it) => it.usable && it.from !== NO_ADDRESS);
       const path =
         paths.find((it) => it.state === 'up' && isActiveHeartbeatPath(peer, it)) ??

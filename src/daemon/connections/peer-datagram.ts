@@ -21,7 +21,7 @@ export interface DatagramFormat<Message> {
   /** Begins each reason for dropping a datagram. It is also part of the key, so that formats never share a nonce. */
   name: string;
   magic: number;
-  isUnderstoodBy: (abilities: NodeCapabilities) => boolean;
+  isUnderstoodBy: (capabilities: NodeCapabilities) => boolean;
   encode: (message: Message) => Buffer;
   decode: (plain: Buffer) => Message | null;
 }

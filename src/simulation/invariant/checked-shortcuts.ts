@@ -3,6 +3,7 @@ import type { Action } from '../../core/action.js';
 import { isNicTrafficInput, type Input, type Ms } from '../../core/input.js';
 import { Node, type NodeState } from '../../core/node.js';
 import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
 
 /**
  * Rule S23: skipping an evaluation changes no action. The stages skip one while a hand-kept list of its inputs is
@@ -39,7 +40,7 @@ export class CheckedShortcutsInvariant implements Invariant {
 }
 
 function forgetEvaluations({ membership, packages, takeover, change }: NodeState, original: NodeState): void {
-  membership.words = [];
+  invalidateHeader(membership.fitness);
   // The additional evaluations must not shift the pauses between evaluations.
   const { lastInputs, lookedAt, pausedSince, dueAt } = original.packages;
   Object.assign(packages, {

@@ -191,7 +191,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
   /** What S25 reads from a daemon can withdraw an excuse that the faults give, but not add one. */
   #coordinatorOf(node: string): string | null {
     const state = this.#lab.network.daemons.get(node)!.node?.state.membership;
-    return state?.election.role === 'coordinator' ? node : (state?.coordinator ?? null);
+    return state?.election.role === 'coordinator' ? node : (state?.contact.coordinator ?? null);
   }
 
   faulted(fault: Fault, isInjected: boolean): void {

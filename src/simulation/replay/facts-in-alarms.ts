@@ -1,6 +1,7 @@
 /** Versions up to 0.8.0 kept some facts only as alarms. This file copies them into the fields that now hold them. */
 import { isIgnoredPeerCause } from '../../core/health/sessions/ignored-peers.js';
 import type { NodeState } from '../../core/node.js';
+import { diskTestFailed } from '../../core/membership/peers/fitness-state.js';
 
 export function copyFactsFromAlarms({ health, membership, takeover }: NodeState): void {
   if (health.ignoredPeers.length === 0)
@@ -11,9 +12,10 @@ export function copyFactsFromAlarms({ health, membership, takeover }: NodeState)
     if (`no-way-out ${key}` in health.alarms) route.hasFailed = true;
   }
 
-  if ('state-not-stored' in membership.alarms) membership.hasLastWriteFailed = true;
-  if ('disk-test-failed' in membership.alarms && membership.diskTest) membership.diskTest.hasFailed = true;
-  if ('dual' in membership.alarms) membership.rivalSince = membership.alarms['dual'].since;
+  const { alarms, storage, fitness, campaign } = membership;
+  if ('state-not-stored' in alarms) Object.assign(storage, { hasLastWriteFailed: true });
+  if ('disk-test-failed' in alarms) diskTestFailed(fitness);
+  if ('dual' in alarms) Object.assign(campaign, { rivalSince: alarms['dual'].since });
 
   for (const [id, conflict] of Object.entries(takeover.floating.rivals))
     if (`conflict ${id}` in takeover.alarms) conflict.involvesForeignHost = true;

@@ -7,13 +7,13 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
-import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/disk-test.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
 import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
 import { presentPortFaults } from './bonds.js';
+import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 
 const POLL_INTERVAL_MS: Ms = 100;
 /** The time allowed for the cluster to settle. At startup, nodes wait ten seconds for each other. */

@@ -152,7 +152,7 @@ export class MembershipBench {
 
   /** Completes all pending disk writes. */
   sync(): void {
-    const id = this.state.storing.at(-1)?.id;
+    const id = this.state.storage.pending.at(-1)?.id;
     if (id !== undefined) this.handleInput({ kind: 'persisted', id });
   }
 

@@ -554,7 +554,7 @@ function describeMessage(message: MembershipMessage, votersText: (voters: Cluste
     case 'reply':
       return `reply${message.pre ? ' before the vote' : ''}, term ${message.term}: ${message.yes ? 'yes' : 'no'}, round ${message.round}`;
     case 'piece':
-      return `piece ${message.index + 1} of ${message.count} of ${formatStateVersion(message.version)}${message.founds ? ', founding' : ''}`;
+      return `piece ${message.index + 1} of ${message.count} of ${formatStateVersion(message.version)}${message.isFounding ? ', founding' : ''}`;
   }
 }
 

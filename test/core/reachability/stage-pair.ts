@@ -138,8 +138,8 @@ packages:
       const held = where === this.#placement.node;
       return { web: { state: held ? 'running' : 'halted', epoch: null, held } };
     };
-    const abilities = decodeCapabilities([encodeCapabilities('0.5.0')]);
-    const peer = { health: isOnline ? 'alive' : 'lost', incarnation, abilities, header: { jobs: jobOn(node) } };
+    const capabilities = decodeCapabilities([encodeCapabilities('0.5.0')]);
+    const peer = { health: isOnline ? 'alive' : 'lost', incarnation, capabilities, header: { jobs: jobOn(node) } };
     Object.assign(env.jobs, jobOn(name));
     Object.assign(membership.peers, { [node]: peer });
     const parts = health.attachedParts.map(({ kind, text }) => ({ kind, bytes: Buffer.from(text, 'latin1') }));

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../../../src/core/wire/capabilities.js';
 import { PART_KIND } from '../../../src/core/wire/part.js';
 
-const said = (...bytes: number[]) => decodeCapabilities([{ kind: PART_KIND.abilities, bytes: Uint8Array.from(bytes) }]);
+const said = (...bytes: number[]) =>
+  decodeCapabilities([{ kind: PART_KIND.capabilities, bytes: Uint8Array.from(bytes) }]);
 
 it("a node's capabilities and version are encoded to the expected bytes and decoded back", () => {
   expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(223, 1, 2, 3, 15) });

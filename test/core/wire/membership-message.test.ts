@@ -92,7 +92,7 @@ const message: fc.Arbitrary<MembershipMessage> = fc.oneof(
     ageMs: micros,
   }),
   fc
-    .record({ founds: fc.boolean(), term: number, version, text: ascii, count: fc.integer({ min: 1, max: 900 }) })
+    .record({ isFounding: fc.boolean(), term: number, version, text: ascii, count: fc.integer({ min: 1, max: 900 }) })
     .map(({ count, ...rest }): MembershipMessage => ({ kind: 'piece', ...rest, index: count - 1, count })),
 );
 
@@ -201,7 +201,7 @@ describe('consensus messages', () => {
       placements: Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`pàckage-${i}`, 'élan'])),
     };
     const text = serializeClusterState(document);
-    const pieces = splitIntoStateChunks(text, { founds: false, term: 3, version: { term: 3, revision: 9 } });
+    const pieces = splitIntoStateChunks(text, { isFounding: false, term: 3, version: { term: 3, revision: 9 } });
     expect(pieces.length).toBeGreaterThan(5);
     const read = pieces.map((piece) => decodeMembershipMessage(encodeMembershipMessage(piece, []), []));
     expect(JSON.parse(read.map((piece) => (piece?.kind === 'piece' ? piece.text : '')).join(''))).toEqual(document);

@@ -16,14 +16,14 @@ const PAGE: ListPage = { package: 'web', isFinal: false, index: 0, count: 1, ent
 /** Returns a transport on the parts of a node's state that it reads. Each node's name also serves as its address. */
 function endOf(self: string, other: string, keys = [OLD], peerKeys = [OLD]) {
   const session = { accepted: `${other} 1`, claimed: '' };
-  const abilities = { takesConnectionLists: true };
+  const capabilities = { takesConnectionLists: true };
   const path = { peer: other, kind: 'private', usable: true, state: 'up', nic: 'hb0', from: self, to: other };
   const node = {
     keys,
     options: { node: self, incarnation: `${self} 1` },
     cluster: { name: 'shop', packages: [{ name: 'web', nodes: ['alpha', 'beta'] }] },
     state: {
-      membership: { peers: { [other]: { abilities } } },
+      membership: { peers: { [other]: { capabilities } } },
       health: {
         keys: { taken: keys },
         peers: { [other]: { node: other, health: 'alive', paths: ['path'], keys: peerKeys } },
@@ -44,7 +44,7 @@ function endOf(self: string, other: string, keys = [OLD], peerKeys = [OLD]) {
     vi.runAllTimers();
     return sent.pop()?.bytes;
   };
-  return { node, session, abilities, transport, sent, dropped, send };
+  return { node, session, capabilities, transport, sent, dropped, send };
 }
 
 beforeEach(() => void vi.useFakeTimers());
@@ -76,7 +76,7 @@ it.each([[[OLD]], [[OLD, NEW]], [[NEW]]])(
 
 it('nothing is sent to an older version, or to a node that cannot run the package', () => {
   const alpha = endOf('alpha', 'beta');
-  alpha.abilities.takesConnectionLists = false;
+  alpha.capabilities.takesConnectionLists = false;
   expect([alpha.send(), endOf('alpha', 'gamma').send()]).toEqual([undefined, undefined]);
 });
 

@@ -308,10 +308,11 @@ describe('S12 config guard', () => {
       rule.stepped('alpha', startedInput(), [], alpha);
       rule.stepped('beta', startedInput(), [], createStateMachine(facts, 'beta', digest));
       const acked = { 'beta/00': { sentAt: 5, version: { term: 1, revision: 1 } } };
-      alpha.state.membership.election = {
+      const election = {
         role: 'coordinator',
         acked,
-      } as unknown as typeof alpha.state.membership.election;
+      };
+      Object.assign(alpha.state.membership, { election });
       rule.stepped(
         'alpha',
         { kind: 'datagram-received', nic: '', to: '', from: '', bytes: new Uint8Array() },
@@ -349,7 +350,7 @@ describe('S12 config guard', () => {
         facts.pass(10_000);
         // Beta starts once more, which must not make the checker forget its earlier configuration.
         rule.stepped('beta', startedInput(), [], createStateMachine(facts, 'beta', 'other'));
-        alpha.state.membership.election = postOf(ahead + askedAt) as unknown as typeof alpha.state.membership.election;
+        Object.assign(alpha.state.membership, { election: postOf(ahead + askedAt) });
         const input: Input = { kind: 'datagram-received', nic: '', to: '', from: '', bytes: new Uint8Array() };
         rule.stepping('alpha', input, alpha, ahead + facts.now());
         rule.stepped('alpha', input, [], alpha);

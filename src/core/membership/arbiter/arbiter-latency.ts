@@ -11,14 +11,9 @@ import { policyForSkippingArbiterWrite } from './arbiter-yield.js';
 import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
 import { leaseMs } from '../leases/lease-duration.js';
 import { isQuorum } from '../voters/quorum.js';
-import {
-  minElectionTimeoutMs,
-  selfVoterKey,
-  voterKey,
-  type ArbiterState,
-  type MembershipContextWithoutActions,
-} from '../state.js';
-import { bringElectionForwardTo } from '../elections/election-timer.js';
+import { selfVoterKey, voterKey, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
+import { bringElectionForwardTo } from '../elections/campaign.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
 
 /** The number of round trips in which a node sees a write, sees that no other follows, and obtains the vote. */
 const ROUND_TRIPS_TO_WIN = 3;
@@ -73,8 +68,8 @@ export function isRacingOwnLease(context: MembershipContextWithoutActions): bool
 /** Rule A10: removes the random part of the election timeout, which is needless while no third node can campaign. */
 export function hastenElection(context: MembershipContextWithoutActions): void {
   const { env, state, now } = context;
-  const earliest = state.heardAt + minElectionTimeoutMs(env);
-  if (now < earliest && isRacingOwnLease(context)) bringElectionForwardTo(state, earliest);
+  const earliest = state.contact.silentSince + minElectionTimeoutMs(env);
+  if (now < earliest && isRacingOwnLease(context)) bringElectionForwardTo(state.campaign, earliest);
 }
 
 /**

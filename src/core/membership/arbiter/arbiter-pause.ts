@@ -6,7 +6,7 @@
 import { ARBITER_VOTER_NAME, compareVersions } from '../replication/cluster-state.js';
 import { mayActAsCoordinator } from '../replication/durable.js';
 import { isQuorum } from '../voters/quorum.js';
-import { majorityLeaseEnd } from '../elections/role.js';
+import { majorityLeaseEnd, resumeAsCoordinator } from '../elections/role.js';
 import {
   clusterStateVersionInRecord,
   selfVoterKey,
@@ -21,24 +21,30 @@ import {
  * elected or resumed does not resume, or an arbiter that can only be read would let it remain coordinator.
  */
 export function suspendOffice({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
-  const { arbiter, record, heardAt } = state;
+  const { arbiter, record, contact } = state;
   if (arbiter === null || majorityLeaseEnd(env, state, election) <= election.since) return;
   const version = clusterStateVersionInRecord(record);
-  arbiter.suspended = { election, term: record.term, version, heardAt, digest: env.cluster.digest };
+  arbiter.suspended = {
+    election,
+    term: record.term,
+    version,
+    silentSince: contact.silentSince,
+    digest: env.cluster.digest,
+  };
 }
 
 /** Returns whether this node has stepped down, and has since seen no other term, state, coordinator or configuration. */
 export function hasSuspendedOffice({ env, state }: MembershipContextWithoutActions): boolean {
-  const { arbiter, record, heardAt, election } = state;
+  const { arbiter, record, contact, election } = state;
   const suspended = arbiter?.suspended;
   if (suspended === undefined || election.role === 'coordinator' || suspended.term !== record.term) return false;
   if (compareVersions(suspended.version, clusterStateVersionInRecord(record)) !== 0) return false;
-  return suspended.heardAt === heardAt && suspended.digest === env.cluster.digest;
+  return suspended.silentSince === contact.silentSince && suspended.digest === env.cluster.digest;
 }
 
 /** Resumes if possible. The caller has already adopted any higher term or newer state from the arbiter's answer. */
 export function resumeOffice(context: MembershipContextWithoutActions, arbiter: ArbiterState): void {
-  const { state, now } = context;
+  const { state } = context;
   const election = hasSuspendedOffice(context) ? arbiter.suspended!.election : null;
   delete arbiter.suspended;
   if (election === null || !mayActAsCoordinator(context)) return;
@@ -48,8 +54,5 @@ export function resumeOffice(context: MembershipContextWithoutActions, arbiter: 
     return voter === selfVoterKey(context) || state.peers[name]?.health === 'alive';
   };
   if (!isQuorum(state.record.document!.voters, isPresent)) return;
-  // As after an election, a node counts as silent only from now on, because it had no append to answer (rule C6b).
-  state.election = { ...election, since: now, wantedSince: now, answered: {}, roundWanted: true };
-  state.tries = 0;
-  state.coordinatorHeardAt = now;
+  resumeAsCoordinator(context, election);
 }

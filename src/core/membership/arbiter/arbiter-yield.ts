@@ -14,12 +14,8 @@ import type { HealthPort } from '../../health/membership-port.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import {
-  replyTimeoutMs,
-  minElectionTimeoutMs,
-  type ArbiterState,
-  type MembershipContextWithoutActions,
-} from '../state.js';
+import { replyTimeoutMs, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
 
 /**
  * The gap, in heartbeat intervals, that a coordinator that cannot reach clients leaves between its arbiter writes. It
@@ -111,8 +107,8 @@ export function isArbiterUnusedByCoordinators(
 ): boolean {
   const { term, votedFor } = state.record;
   // No other node leads a term that this node stood in or led, unless this node has followed one since (rule H2).
-  const hasClaim = votedFor?.name === env.self.name || state.coordinator === env.self.name;
-  const isOwn = record.term === term && hasClaim && state.append?.term !== term;
+  const hasClaim = votedFor?.name === env.self.name || state.contact.coordinator === env.self.name;
+  const isOwn = record.term === term && hasClaim && state.follower.append?.term !== term;
   if (state.arbiter?.reach === 'well' || isOwn) return now - since >= minElectionTimeoutMs(env);
-  return now - Math.max(since, state.heardAt) >= env.cluster.timing.nodeTimeoutMs;
+  return now - Math.max(since, state.contact.silentSince) >= env.cluster.timing.nodeTimeoutMs;
 }

@@ -31,14 +31,13 @@ import {
   buildDiskWrite,
 } from './disk-arbiter.js';
 import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../replication/cluster-state.js';
-import { adoptClusterState, isRecordOnDisk, mayActAsCoordinator } from '../replication/durable.js';
+import { isRecordOnDisk, mayActAsCoordinator } from '../replication/durable.js';
 import { followHigherTerm } from '../elections/role.js';
 import { isQuorum, isVoter } from '../voters/quorum.js';
 import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
 import {
   randomHexWords,
   FAR_FUTURE,
-  minElectionTimeoutMs,
   NEVER,
   replyTimeoutMs,
   selfVoter,
@@ -52,7 +51,9 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/election-timer.js';
+import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/campaign.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
+import { adoptClusterState } from '../replication/adoption.js';
 
 /**
  * The maximum interval between writes to the etcd arbiter. Without them, nobody would notice that writes fail until a
@@ -135,7 +136,7 @@ function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: M
   const { env, state } = context;
   const arbiter = state.arbiter!;
   // A node that is cut off would begin terms that it cannot win, and depose the coordinator when it returns.
-  if (arbiter.missed > 0 || arbiter.answeredAt < state.heardAt + replyTimeoutMs(env)) return true;
+  if (arbiter.missed > 0 || arbiter.answeredAt < state.contact.silentSince + replyTimeoutMs(env)) return true;
   // Rule A9: a slow arbiter seems idle between two answers even while a coordinator writes, so two answers must agree.
   return isTieBreakerReadTooOld(context) || (wasLastAnswerSlow(env, arbiter) && arbiter.answeredAt <= seenSince);
 }
@@ -148,7 +149,7 @@ function needsAnotherRead(context: MembershipContextWithoutActions, seenSince: M
 function isTieBreakerReadTooOld({ env, state }: MembershipContextWithoutActions): boolean {
   if (!hasTieBreaker(env)) return false;
   const { question, askedAt, answeredAt } = state.arbiter!;
-  return (question === null ? askedAt : answeredAt) < state.heardAt + minElectionTimeoutMs(env);
+  return (question === null ? askedAt : answeredAt) < state.contact.silentSince + minElectionTimeoutMs(env);
 }
 
 export function hasTieBreaker({ cluster: { quorum } }: NodeEnvironment): boolean {
@@ -187,8 +188,8 @@ export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
 }
 
 function noteChange({ state, now }: MembershipContextWithoutActions, arbiter: ArbiterState): void {
-  const { coordinator, record } = state;
-  const version = clusterStateVersionInRecord(record);
+  const { coordinator } = state.contact;
+  const version = clusterStateVersionInRecord(state.record);
   const last = arbiter.lastChange;
   if (coordinator === null || (last?.coordinator === coordinator && compareVersions(last.version, version) === 0))
     return;
@@ -215,9 +216,9 @@ function requestVote(
   if (seen === null || election.askedArbiter || election.votes[voterKey(self)] === undefined) return false;
   if (seen.record.term >= term || !isUpToDate(state, seen.record)) return false;
   election.askedArbiter = true;
-  const purpose = { for: 'vote', term, seenAt: seen.since, retryAt: state.electAt } as const;
+  const purpose = { for: 'vote', term, seenAt: seen.since, retryAt: state.campaign.electAt } as const;
   // Rule A9: another attempt would begin a new term, in which the answer no longer counts.
-  postponeElectionUntil(state, now + arbiterTimeoutMs(env));
+  postponeElectionUntil(state.campaign, now + arbiterTimeoutMs(env));
   const request: ArbiterRequest =
     arbiter.disk === null
       ? { ask: 'write', expect: seen.stamp, record: recordWithVote(context, seen.record) }
@@ -298,7 +299,7 @@ function needsAck({ env, state, now }: MembershipContextWithoutActions, election
   // The arbiter's last acknowledgment is still fresh, so the next one can wait for the next heartbeat.
   if (own !== undefined && now - own.sentAt < env.cluster.timing.heartbeatMs) return false;
   const testEveryMs =
-    state.diskTest && hasTieBreaker(env) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
+    state.fitness.diskTest && hasTieBreaker(env) ? TIE_BREAKER_WRITE_INTERVAL_MS : ARBITER_WRITE_INTERVAL_MAX_MS;
   if (own !== undefined && now - own.sentAt >= testEveryMs) return true;
   if (lostWrites > 0 && now - triedAt >= env.cluster.timing.nodeTimeoutMs) return true;
   const { counts, freshMs } = writePolicyForLatency(env, state.arbiter!);
@@ -339,8 +340,8 @@ function nextReadAt(context: MembershipContextWithoutActions, arbiter: ArbiterSt
   if (state.election.role === 'coordinator') return steadyStateAt;
   // With a slow arbiter, a read before the election timeout would only delay the request that counts.
   const eagerAt = isArbiterSlow(context)
-    ? state.heardAt + minElectionTimeoutMs(env)
-    : Math.min(state.heardAt + replyTimeoutMs(env), readAfterChangeAt(env, arbiter));
+    ? state.contact.silentSince + minElectionTimeoutMs(env)
+    : Math.min(state.contact.silentSince + replyTimeoutMs(env), readAfterChangeAt(env, arbiter));
   return Math.min(steadyStateAt, Math.max(eagerAt, arbiter.pauseUntil));
 }
 
@@ -381,7 +382,7 @@ export function handleArbiterAnswer(
   const answer = given.outcome === 'blocks' ? diskReadToArbiterResponse(context, arbiter, question, given) : given;
   const wasRead = isRead(question.request);
   if (question.purpose.for === 'vote' && state.election.role === 'candidate')
-    bringElectionForwardTo(state, question.purpose.retryAt ?? FAR_FUTURE);
+    bringElectionForwardTo(state.campaign, question.purpose.retryAt ?? FAR_FUTURE);
   // A request that has timed out has already waited longer than the pause.
   const pauseFrom = answer.outcome === 'unknown' ? question.at : now;
   if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + env.cluster.timing.heartbeatMs / 4;
@@ -413,7 +414,7 @@ export function handleArbiterAnswer(
   // Reset the count of failed writes only for an etcd arbiter, because reading a disk arbiter shows whether a write
   // arrived. A follower never needs to write to etcd, so a successful read resets its count too.
   const hasCoordinator =
-    state.election.role !== 'coordinator' && now - state.coordinatorHeardAt < env.cluster.timing.nodeTimeoutMs;
+    state.election.role !== 'coordinator' && now - state.contact.coordinatorHeardAt < env.cluster.timing.nodeTimeoutMs;
   if (arbiter.disk === null && (!wasRead || hasCoordinator)) arbiter.lostWrites = 0;
   arbiter.trouble = null;
   arbiter.missing = answer.outcome === 'missing';

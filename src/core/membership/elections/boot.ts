@@ -8,12 +8,13 @@
 import type { Input, Ms } from '../../input.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
 import { nodesForcedWithoutThisNode } from './histories.js';
-import { currentLeaseEnd } from '../leases/lease.js';
+import { renewAndGetLeaseEnd } from '../leases/lease.js';
 import { isQuorum } from '../voters/quorum.js';
 import { isArbiterReached } from '../voters/reachable-voters.js';
 import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
 import { eligibleNodeNames } from '../voters/voters.js';
 import { hasVotingArbiter } from '../../configured/arbiter-location.js';
+import { startedAsNewcomer, machineRolledBack, hostBooted, joinedCluster, newcomerMetPeer } from './boot-state.js';
 
 /** The content of `boot.json` in the run directory. */
 interface BootMark {
@@ -25,7 +26,8 @@ interface BootMark {
   newcomerSinceUptimeMs?: Ms;
 }
 
-export function saveBootMark({ state: { newcomer, wasRolledBack }, out }: MembershipContext, hasJoined: boolean): void {
+export function saveBootMark({ state, out }: MembershipContext, hasJoined: boolean): void {
+  const { newcomer, wasRolledBack } = state.boot;
   const boot: BootMark = { format: 1, hasJoined, ...(newcomer && { newcomerSinceUptimeMs: newcomer.sinceUptimeMs }) };
   if (wasRolledBack) boot.wasRolledBack = true;
   out.push({ kind: 'persist', record: { boot } });
@@ -40,29 +42,28 @@ export function detectBoot(
   const mark: Partial<BootMark> | null = bootMark;
   const sinceUptimeMs = mark === null && run === null ? hostUpMs : mark?.newcomerSinceUptimeMs;
   if (state.kind === 'solo' && typeof sinceUptimeMs === 'number')
-    state.newcomer = { since: now - Math.max(0, hostUpMs - sinceUptimeMs), sinceUptimeMs };
+    startedAsNewcomer(state.boot, sinceUptimeMs, hostUpMs, now);
   // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
   if (mark === null ? run !== null : mark.hasJoined === true) return;
-  state.hasBooted = true;
-  if (mark?.wasRolledBack === true) state.wasRolledBack = true;
+  if (mark?.wasRolledBack === true) machineRolledBack(state.boot);
+  else hostBooted(state.boot);
   if (mark === null) saveBootMark(context, false);
 }
 
 export function endBootWait(context: MembershipContext): void {
-  if (!context.state.hasBooted) return;
-  delete context.state.hasBooted;
-  delete context.state.wasRolledBack;
+  if (!context.state.boot.hasBooted) return;
+  joinedCluster(context.state.boot);
   saveBootMark(context, true);
 }
 
 export function endNewcomerStatus(context: MembershipContext): void {
-  if (context.state.newcomer === undefined) return;
-  delete context.state.newcomer;
-  saveBootMark(context, !context.state.hasBooted);
+  if (context.state.boot.newcomer === undefined) return;
+  newcomerMetPeer(context.state.boot);
+  saveBootMark(context, !context.state.boot.hasBooted);
 }
 
 export function endBootWaitIfLeased(context: MembershipContext): void {
-  if (context.state.hasBooted && currentLeaseEnd(context) !== null) endBootWait(context);
+  if (context.state.boot.hasBooted && renewAndGetLeaseEnd(context) !== null) endBootWait(context);
 }
 
 /**
@@ -71,7 +72,7 @@ export function endBootWaitIfLeased(context: MembershipContext): void {
  */
 export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
   const { env, state } = context;
-  if (!state.hasBooted || env.cluster.nodes.length === 1) return [];
+  if (!state.boot.hasBooted || env.cluster.nodes.length === 1) return [];
   const forced = nodesForcedWithoutThisNode(context, document);
   if (forced.length > 0) return forced;
   const configured = [

@@ -13,7 +13,7 @@ import {
   type StateVersion,
   type Voter,
 } from '../replication/cluster-state.js';
-import { adoptClusterState, isRecordOnDisk } from '../replication/durable.js';
+import { isRecordOnDisk } from '../replication/durable.js';
 import { becomeFollower, majorityLeaseEnd } from './role.js';
 import { isQuorum } from '../voters/quorum.js';
 import { inlineOrChunkClusterState } from '../replication/outbox.js';
@@ -30,7 +30,8 @@ import {
 } from '../state.js';
 import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
 import { hasVotingArbiter } from '../../configured/arbiter-location.js';
-import { bringElectionForwardTo } from './election-timer.js';
+import { bringElectionForwardTo, sentFoundingState, endStartWait } from './campaign.js';
+import { adoptClusterState } from '../replication/adoption.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
 
@@ -89,7 +90,7 @@ export function logClusterFormed({ env, state, now, out }: MembershipContext, ca
     by: env.self.name,
   };
   out.push({ kind: 'journal', entry: { at: now, event: 'formed', cause, evidence } });
-  bringElectionForwardTo(state, now + env.cluster.timing.heartbeatMs);
+  bringElectionForwardTo(state.campaign, now + env.cluster.timing.heartbeatMs);
 }
 
 /** Returns the eligible voters that are present: this node and the live peers that have not been removed. */
@@ -113,13 +114,13 @@ export function distributeInitialState({ env, state, now }: MembershipContextWit
   const document = state.durable?.document;
   if (!document || document.version.revision !== 0 || state.election.role === 'coordinator' || !isRecordOnDisk(state))
     return;
-  if (now < state.spreadAt) return;
+  if (now < state.campaign.resendFoundingAt) return;
   const { heartbeatMs } = env.cluster.timing;
   for (const { name, storageId } of document.voters.next) {
     const { health, header } = state.peers[name] ?? {};
     if (health !== 'alive' || header?.storageId !== storageId || header.version.term >= 0) continue;
-    inlineOrChunkClusterState(state, name, document, { founds: true, term: state.record.term });
-    state.spreadAt = now + heartbeatMs;
+    inlineOrChunkClusterState(state, name, document, { isFounding: true, term: state.record.term });
+    sentFoundingState(state.campaign, heartbeatMs, now);
   }
 }
 
@@ -132,9 +133,10 @@ const UNELECTED_TIMEOUTS = 10;
 /** Returns the reason why the cluster may not be force-started now, or null if it may. */
 export function whyForceStartIsRefused({ env, state, now }: MembershipContextWithoutActions): string | null {
   const { nodeTimeoutMs } = env.cluster.timing;
-  const { election, coordinator } = state;
+  const { election } = state;
+  const { coordinator, coordinatorHeardAt } = state.contact;
   const hasCoordinator =
-    election.role !== 'coordinator' && now - (coordinator === null ? NEVER : state.coordinatorHeardAt) < nodeTimeoutMs;
+    election.role !== 'coordinator' && now - (coordinator === null ? NEVER : coordinatorHeardAt) < nodeTimeoutMs;
   if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election)))
     return `--force is not needed: the cluster has a quorum, and ${coordinator ?? env.self.name} is its coordinator`;
   if (!isRecordOnDisk(state))
@@ -177,9 +179,9 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   const { nodeTimeoutMs } = env.cluster.timing;
   const stored = state.record.document;
   const awaitedVoters = stored !== null && votersAwaitedAfterBoot(context, stored).length > 0;
-  const wasHeldBack = now < state.patientUntil || awaitedVoters;
-  const hasWaited = !wasHeldBack && now - state.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
-  state.patientUntil = now;
+  const wasHeldBack = now < state.campaign.startWaitEndsAt || awaitedVoters;
+  const hasWaited = !wasHeldBack && now - state.lastStep.quorumMissedAt >= UNELECTED_TIMEOUTS * nodeTimeoutMs;
+  endStartWait(state.campaign, now);
   endBootWait(context);
   const voters = presentVoters(context);
   const arbiter = arbiterVoterKey(state);
@@ -189,7 +191,7 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   // A node that has lost its state continues from the arbiter's copy.
   const document = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);
-  bringElectionForwardTo(state, now);
+  bringElectionForwardTo(state.campaign, now);
   const isPresent = (voter: VoterKey): boolean => present.includes(voter);
   // The awaited voters may have been forced earlier (rule E11), and this force must outrank that one.
   if (document !== null && document.alone !== true && !awaitedVoters && isQuorum(document.voters, isPresent)) {

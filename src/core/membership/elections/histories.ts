@@ -9,7 +9,7 @@ import { compareVersions, isAfterForce, type ClusterState } from '../replication
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
 import { forgetRivalCoordinator, noteRivalCoordinator } from './rival.js';
 import { followHigherTerm } from './role.js';
-import { scheduleElectionAt } from './election-timer.js';
+import { scheduleElectionAt } from './campaign.js';
 
 /** The time, in units of `nodeTimeout`, in which the node whose history should win gets itself elected. */
 const HEAD_START_TIMEOUTS = 3;
@@ -62,7 +62,7 @@ export function handleRivalCoordinator(context: MembershipContext, election: Coo
 }
 
 export function clearRivalAlarmIfDue(context: MembershipContext): void {
-  const { rivalSince } = context.state;
+  const { rivalSince } = context.state.campaign;
   if (rivalSince !== undefined && context.now >= rivalSince + ALARM_MS) forgetRivalCoordinator(context);
 }
 
@@ -77,5 +77,5 @@ export function endTermIfRecordDiverges(context: MembershipContext, offered: Clu
   if (offered.version.term !== term || compareVersions(offered.version, document.version) > 0) return;
   if (isDeepEqual(offered.voters, document.voters)) return;
   followHigherTerm(context, nextOwnRange(context));
-  scheduleElectionAt(state, now + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs);
+  scheduleElectionAt(state.campaign, now + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs);
 }

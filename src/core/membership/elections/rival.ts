@@ -2,15 +2,15 @@
 import type { Ms } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { MembershipContext } from '../state.js';
+import { metRival, rivalryEnded } from './campaign.js';
 
 /** Returns the time at which the conflict began. */
 export function noteRivalCoordinator(context: MembershipContext, evidence?: object): Ms {
   raiseAlarm(context, 'dual', 'dual', {}, evidence);
-  context.state.rivalSince ??= context.now;
-  return context.state.rivalSince;
+  return metRival(context.state.campaign, context.now);
 }
 
 export function forgetRivalCoordinator(context: MembershipContext): void {
-  if (context.state.rivalSince !== undefined) delete context.state.rivalSince;
+  rivalryEnded(context.state.campaign);
   clearAlarm(context, 'dual');
 }

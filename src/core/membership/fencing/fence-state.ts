@@ -1,5 +1,6 @@
 /** The coordinator's record of fencing or unfencing one node with fence agents. */
 import type { FenceAgentMetadata, Ms } from '../../input.js';
+import type { StateVersion } from '../replication/cluster-state.js';
 
 export interface FenceOperation {
   does: 'fence' | 'unfence';
@@ -38,7 +39,17 @@ export interface FenceOperation {
   isGranted: boolean;
 }
 
-/** The fencing state of one term, as plain data. The next coordinator starts from scratch. */
+/** The evidence that exclusive packages may have run twice (rule X9). */
+export interface DoubleRunState {
+  /** For each exclusive package, the node on which this daemon last saw it run, and the cluster state at that time. */
+  lastRuns: Record<string, { node: string; version: StateVersion }>;
+  /** The double runs that the cluster state does not record yet. `resets` is the package's count when it was found. */
+  unrecorded: Record<string, { nodes: string[]; resets: number }>;
+  /** For each package, the epoch of the latest `ranBeside` that has been handled. */
+  noted: Record<string, StateVersion>;
+}
+
+/** The fencing state, as plain data. Its operations belong to one term, and the next coordinator starts from scratch. */
 export interface FencingState {
   term: number;
   /** The number of agent runs so far, from which their IDs are generated. */
@@ -51,6 +62,8 @@ export interface FencingState {
    * fenced. It is null if there is none.
    */
   dueSince: Ms | null;
+  /** It is absent until the cluster has an exclusive package. */
+  doubleRuns?: DoubleRunState;
 }
 
 export function initialFencingState(): FencingState {

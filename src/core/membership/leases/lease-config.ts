@@ -167,7 +167,9 @@ export function maxLeaseExpiryMs({ cluster }: NodeEnvironment, document: Cluster
  * Returns whether the cluster state names a revision that this node has yet to activate. A coordinator first tries to
  * fetch it.
  */
-export function isConfigRevisionPendingLocally(env: NodeEnvironment, { record, forgone }: MembershipState): boolean {
+export function isConfigRevisionPendingLocally(env: NodeEnvironment, { record, fitness }: MembershipState): boolean {
   const { document } = record;
-  return document !== null && hasOlderFile(env, document) && compareRevisions(document.file, forgone) !== 0;
+  return (
+    document !== null && hasOlderFile(env, document) && compareRevisions(document.file, fitness.unfetchedRevision) !== 0
+  );
 }

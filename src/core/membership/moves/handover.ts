@@ -75,8 +75,8 @@ export function canPrepareHandover({ env, state }: MembershipContextWithoutActio
   if (state.kind !== 'voting' || candidate === undefined || needsFence(env, state, candidate)) return false;
   if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
   return otherNodeNames(env).every((node) => {
-    const { header = null, abilities } = state.peers[node] ?? {};
-    return header === null || abilities?.handsOver === true;
+    const { header = null, capabilities } = state.peers[node] ?? {};
+    return header === null || capabilities?.handsOver === true;
   });
 }
 
@@ -99,7 +99,7 @@ export function commitVersionToReportToNode(
   }
   // A node that was downgraded during a relayed move would take it for a prepared one, and start too early.
   const { peers, record } = context.state;
-  if (record.document !== null && peers[node]?.abilities.knowsRelays === false)
+  if (record.document !== null && peers[node]?.capabilities.knowsRelays === false)
     for (const [, move] of relayedMoves(record.document)) if (move.node === node) stopBefore(move.epoch);
   for (const withheld of election.withheld) if (withheld.node === node) stopBefore(withheld.epoch);
   return reported;

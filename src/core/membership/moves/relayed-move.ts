@@ -60,17 +60,17 @@ const namesWithDependents = memoizeByObject(
 function whyNodesCannotRelay(env: NodeEnvironment, state: MembershipState, nodes: readonly string[]): string | null {
   for (const node of otherNodeNames(env)) {
     const peer = state.peers[node];
-    if (peer?.header && !peer.abilities.knowsRelays) return `${node} runs baton ${peer.abilities.version}`;
-    if (peer?.abilities.kernelRefusesRelays && nodes.includes(node))
+    if (peer?.header && !peer.capabilities.knowsRelays) return `${node} runs baton ${peer.capabilities.version}`;
+    if (peer?.capabilities.kernelRefusesRelays && nodes.includes(node))
       return `the kernel of ${node} lacks the nftables features for forwarding`;
   }
-  if (state.relayError === undefined || !nodes.includes(env.self.name)) return null;
-  return `the kernel of ${env.self.name} lacks the nftables features for forwarding (${state.relayError})`;
+  if (state.relays.kernelError === undefined || !nodes.includes(env.self.name)) return null;
+  return `the kernel of ${env.self.name} lacks the nftables features for forwarding (${state.relays.kernelError})`;
 }
 
 /** Returns whether the node's daemon has rules M8 and M9, and can end a drain on request. They came with baton 0.4.0. */
 export function knowsDrainControl({ peers }: MembershipState, node: string): boolean {
-  return !peers[node]?.header || !/^0\.[123]\./.test(peers[node].abilities.version);
+  return !peers[node]?.header || !/^0\.[123]\./.test(peers[node].capabilities.version);
 }
 
 export function canRelayMove(
@@ -90,7 +90,7 @@ export function describeMoveFallback(env: NodeEnvironment, state: MembershipStat
   const forbidden = whyConfigForbidsRelay(env, pkg);
   if (forbidden !== null) return pkg.drainMs === undefined ? null : forbidden;
   if (pkg.nodes.length < 2) return null;
-  const failed = lastRelayPathFailure(state, pkg);
+  const failed = lastRelayPathFailure(state.relays, pkg);
   const tested = failed ? `at the last move from ${failed.path.from} to ${failed.path.to}, ${failed.failure}` : null;
   return whyNodesCannotRelay(env, state, pkg.nodes) ?? tested;
 }

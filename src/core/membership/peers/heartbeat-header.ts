@@ -20,6 +20,8 @@ import {
 } from '../state.js';
 import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
 import { epochForNode } from '../moves/order.js';
+import { headerWasBuilt } from './fitness-state.js';
+import { forgetChunksFrom } from '../replication/follower-state.js';
 
 /**
  * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on
@@ -37,7 +39,16 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   const role = mayActAsCoordinator(context) ? state.election.role : 'follower';
   const version = clusterStateVersionInRecord(state.durable);
   const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = healthFlags;
-  const facts: DecisionInputs = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
+  const facts: DecisionInputs = [
+    storageId,
+    term,
+    role,
+    version,
+    state.departure.isLeaving,
+    cannotStore,
+    losesLease,
+    outlastsLease,
+  ];
   if (asksForTime) facts.push('restart');
   if (healthFlags.cannotNotify) facts.push('notify');
   if (healthFlags.seeksRole) facts.push('role');
@@ -48,18 +59,25 @@ export function publishHeartbeatHeader(context: MembershipContextWithoutActions,
   if (healthFlags.missingRoutes) facts.push(healthFlags.missingRoutes);
   if (healthFlags.refusals) facts.push(healthFlags.refusals);
   if (healthFlags.isolation) facts.push('isolation', healthFlags.isolation);
-  if (state.relayError !== undefined) facts.push('no relay');
+  if (state.relays.kernelError !== undefined) facts.push('no relay');
   for (const name in env.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null, provider } = env.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
     if (provider) facts.push(provider);
   }
-  if (isDeepEqual(facts, state.words)) return;
-  state.words = facts;
-  const header: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: env.jobs };
+  if (isDeepEqual(facts, state.fitness.headerInputs)) return;
+  headerWasBuilt(state.fitness, facts);
+  const header: HeartbeatHeader = {
+    storageId,
+    term,
+    role,
+    version,
+    leaving: state.departure.isLeaving,
+    jobs: env.jobs,
+  };
   health.setRecurringParts([
     encodeHeartbeatHeader(header, packageNames(env)),
-    encodeCapabilities(env.version, state.relayError !== undefined),
+    encodeCapabilities(env.version, state.relays.kernelError !== undefined),
     ...encodeHealthFlags(healthFlags),
   ]);
 }
@@ -70,7 +88,7 @@ export function initialMembershipPeer(): MembershipState['peers'][string] {
     health: 'unheard',
     header: null,
     healthFlags: NO_HEALTH_FLAGS,
-    abilities: NO_CAPABILITIES,
+    capabilities: NO_CAPABILITIES,
     incarnation: '',
     ...never,
   };
@@ -99,8 +117,8 @@ export function syncPeerHealthAndListLeaving(
       known.header = null;
       delete known.headerSequence;
       known.healthFlags = NO_HEALTH_FLAGS;
-      known.abilities = NO_CAPABILITIES;
-      delete state.pieces[name];
+      known.capabilities = NO_CAPABILITIES;
+      forgetChunksFrom(state.follower, name);
     }
   }
   return gone;
@@ -130,7 +148,7 @@ export function handleHeartbeatHeader(
   if (part !== undefined || healthFlags !== NO_HEALTH_FLAGS) peer.healthFlags = healthFlags;
   if (part === undefined) return;
   peer.headerSequence = heartbeat.sequence;
-  peer.abilities = decodeCapabilities(heartbeat.parts);
+  peer.capabilities = decodeCapabilities(heartbeat.parts);
   const header = decodeHeaderCached(part, packageNames(env));
   if (header === null) countDroppedInput(state, 'standing-malformed');
   else peer.header = withOmittedEpochs(header, heartbeat.node, state.record.document);

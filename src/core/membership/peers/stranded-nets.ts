@@ -8,18 +8,18 @@ import type { HealthPort } from '../../health/membership-port.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { publishHeartbeatHeader } from './heartbeat-header.js';
 import type { MembershipContextWithoutActions, MembershipState } from '../state.js';
+import { reportStrandedNets } from './fitness-state.js';
 
 /** Records this node's stranded networks, as indexes into its list of networks, and puts them into its heartbeats. */
 export function setStrandedNets(context: MembershipContextWithoutActions, health: HealthPort, nets: number[]): void {
   const { state } = context;
-  if (isDeepEqual(nets, state.strandedNets ?? [])) return;
-  if (nets.length > 0) state.strandedNets = nets;
-  else delete state.strandedNets;
+  if (isDeepEqual(nets, state.fitness.strandedNets ?? [])) return;
+  reportStrandedNets(state.fitness, nets);
   publishHeartbeatHeader(context, health);
 }
 
 export function isNetStranded(env: NodeEnvironment, state: MembershipState, node: string, net: string): boolean {
-  const { strandedNets } = node === env.self.name ? state : (state.peers[node]?.healthFlags ?? {});
+  const { strandedNets } = node === env.self.name ? state.fitness : (state.peers[node]?.healthFlags ?? {});
   if (strandedNets === undefined) return false;
   const nets = env.cluster.nodes.find(({ name }) => name === node)?.nets;
   return strandedNets.some((index) => nets?.[index]?.net === net);

@@ -6,28 +6,21 @@
 import { assert } from '../../base/assert.js';
 import type { Input, Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import {
-  compareVersions,
-  parseClusterState,
-  parseStateVersion,
-  parseVoter,
-  type ClusterState,
-} from './cluster-state.js';
+import { parseClusterState, parseStateVersion, parseVoter } from './cluster-state.js';
 import {
   generateStorageId,
   FAR_FUTURE,
-  minElectionTimeoutMs,
   selfVoter,
-  clusterStateVersionInRecord,
   type DurableRecord,
   type MembershipState,
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import { postponeElectionUntil } from '../elections/election-timer.js';
+import { postponeElectionUntil } from '../elections/campaign.js';
+import { writeRequested, writeSucceeded, writeFailed } from './storage-state.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
 
-const RETRY_MS = 1000;
 /** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */
 const SLOW_WRITE_MAX_TIMEOUTS = 5;
 
@@ -52,7 +45,6 @@ export function restoreDurableRecord(context: MembershipContext, input: Extract<
     state.durable = found;
     return;
   }
-  state.wasBlank = true;
   state.record = { storageId: generateStorageId(env), term: 0, votedFor: null, document: null };
   store(context);
   const damaged = input.damaged || input.durable !== null;
@@ -75,15 +67,13 @@ export function updateDurableRecord(context: MembershipContext, part: Partial<Du
 }
 
 function store({ state, out }: MembershipContext): void {
-  const id = ++state.storeId;
-  state.storing.push({ id, at: state.now, record: state.record });
-  state.retryAt = FAR_FUTURE;
+  const id = writeRequested(state.storage, state.record, state.now);
   out.push({ kind: 'store', id, record: state.record });
 }
 
 /** Returns whether the current durable record has been completely written to disk. */
 export function isRecordOnDisk(state: MembershipState): boolean {
-  return state.durable !== null && state.storing.length === 0 && state.retryAt === FAR_FUTURE;
+  return state.durable !== null && state.storage.pending.length === 0 && state.storage.retryAt === FAR_FUTURE;
 }
 
 /**
@@ -93,20 +83,20 @@ export function isRecordOnDisk(state: MembershipState): boolean {
  * elected, unless rule D2 applies.
  */
 export function mayActAsCoordinator({ env, state }: MembershipContextWithoutActions): boolean {
-  const { durable, record, storing, election } = state;
+  const { durable, record, storage, election } = state;
   if (durable === null || durable.term !== record.term) return false;
   if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
     return false;
   if (election.role === 'coordinator' && election.outlastsDisk) return true;
   // After a failed write, stay silent until one succeeds, because each retry may hang as well.
-  if (state.hasLastWriteFailed) return false;
+  if (storage.hasLastWriteFailed) return false;
   const limitMs = Math.max(env.cluster.timing.nodeTimeoutMs, slowDiskAllowanceMs(env, state));
-  return storing.every(({ at }) => state.now - at < limitMs);
+  return storage.pending.every(({ at }) => state.now - at < limitMs);
 }
 
 /** Rule D3: returns how long the next steps of an election may take if every disk is as slow as this node's. */
-function slowDiskAllowanceMs({ cluster }: NodeEnvironment, { writeTookMs = 0 }: MembershipState): Ms {
-  return 3 * Math.min(writeTookMs, SLOW_WRITE_MAX_TIMEOUTS * cluster.timing.nodeTimeoutMs);
+function slowDiskAllowanceMs({ cluster }: NodeEnvironment, { storage }: MembershipState): Ms {
+  return 3 * Math.min(storage.writeTookMs, SLOW_WRITE_MAX_TIMEOUTS * cluster.timing.nodeTimeoutMs);
 }
 
 export function handleDurableWriteResult(
@@ -114,40 +104,25 @@ export function handleDurableWriteResult(
   { id, failed }: Extract<Input, { kind: 'persisted' }>,
 ): void {
   const { env, state, now } = context;
-  const done = state.storing.filter((storing) => storing.id <= id);
-  if (done.length === 0) return;
-  state.storing = state.storing.filter((storing) => storing.id > id);
-  state.hasLastWriteFailed = failed !== undefined;
+  const write = state.storage.pending.findLast((pending) => pending.id <= id);
+  if (write === undefined) return;
   if (failed === undefined) {
-    state.durable = done.at(-1)!.record;
-    state.storedId = done.at(-1)!.id;
-    state.writeTookMs = now - done.at(-1)!.at;
-    if (state.election.role === 'candidate') postponeElectionUntil(state, now + slowDiskAllowanceMs(env, state));
+    state.durable = write.record;
+    writeSucceeded(state.storage, write, now);
+    if (state.election.role === 'candidate')
+      postponeElectionUntil(state.campaign, now + slowDiskAllowanceMs(env, state));
     // A vote has only now left this node, and the candidate needs a moment to count it.
-    else postponeElectionUntil(state, now + Math.min(state.writeTookMs, minElectionTimeoutMs(env)));
+    else postponeElectionUntil(state.campaign, now + Math.min(state.storage.writeTookMs, minElectionTimeoutMs(env)));
     clearAlarm(context, 'state-not-stored');
     return;
   }
+  writeFailed(state.storage, write, now);
   raiseAlarm(context, 'state-not-stored', 'state-not-stored', { error: failed.text });
-  if (state.storing.length === 0) state.retryAt = now + RETRY_MS;
 }
 
 export function retryFailedDurableRecordWrite(context: MembershipContext): void {
   const { state, now } = context;
-  if (now >= state.retryAt) store(context);
-}
-
-/**
- * Adopts a cluster state if it is newer than the stored one, and raises the term to at least that state's. A candidate
- * gives up, because it must not count its votes against a voter set that the coordinator of the same term has changed.
- */
-export function adoptClusterState(context: MembershipContext, document: ClusterState): boolean {
-  const { state } = context;
-  if (compareVersions(document.version, clusterStateVersionInRecord(state.record)) <= 0) return false;
-  if (state.election.role !== 'coordinator') state.election = { role: 'follower' };
-  const { term } = document.version;
-  updateDurableRecord(context, term > state.record.term ? { document, term, votedFor: null } : { document });
-  return true;
+  if (now >= state.storage.retryAt) store(context);
 }
 
 /** Rule E1: adopts a higher term and forgets the vote. The caller makes this node a follower. */

@@ -12,18 +12,13 @@ import type { ClusterState } from './cluster-state.js';
 import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-
-/**
- * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can
- * be lost.
- */
-const WAITING_MAX = 256;
+import { addToOutbox, takeSendableMessages } from './outgoing-messages.js';
 
 /** The same cluster state is sent to every peer, and again until each has stored it. */
 const serialized = memoizeByObject((document: ClusterState) => serializeClusterState(document));
 
 export function enqueueMessage(state: MembershipState, to: string, message: MembershipMessage, isResend = false): void {
-  state.outbox.push({ after: state.storeId, to, message, again: isResend });
+  addToOutbox(state.messages, { after: state.storage.lastRequestedId, to, message, again: isResend });
 }
 
 /**
@@ -35,7 +30,7 @@ export function enqueueWithoutWaitingForDisk(
   message: MembershipMessage,
   isResend = false,
 ): void {
-  state.outbox.push({ after: state.storedId, to, message, again: isResend });
+  addToOutbox(state.messages, { after: state.storage.lastStoredId, to, message, again: isResend });
 }
 
 /** Encloses the cluster state in a retransmission. Chunks are not sent again, because they are already in transit. */
@@ -49,26 +44,25 @@ export function inlineOrChunkClusterState(
   state: MembershipState,
   to: string,
   document: ClusterState,
-  { founds, term }: { founds: boolean; term: number },
+  { isFounding, term }: { isFounding: boolean; term: number },
 ): ClusterStateAttachment {
   const text = serialized(document);
-  if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !founds) return { how: 'whole', text };
-  const send = founds ? enqueueMessage : enqueueWithoutWaitingForDisk;
-  for (const piece of splitIntoStateChunks(text, { founds, term, version: document.version })) send(state, to, piece);
+  if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !isFounding) return { how: 'whole', text };
+  const send = isFounding ? enqueueMessage : enqueueWithoutWaitingForDisk;
+  for (const piece of splitIntoStateChunks(text, { isFounding, term, version: document.version }))
+    send(state, to, piece);
   return { how: 'pieces' };
 }
 
 /** Sends the queued messages whose state has reached the disk. */
 export function flushOutbox({ env, state, now, out }: MembershipContext, health: HealthPort): void {
-  const { outbox, storedId } = state;
-  if (outbox.length === 0) return;
-  state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
+  if (state.messages.outbox.length === 0) return;
   const packages = packageNames(env);
-  const ready = outbox.filter(({ after }) => after <= storedId);
+  const ready = takeSendableMessages(state.messages, state.storage.lastStoredId);
   const parts: HeartbeatPart[] = [];
   for (const [i, { to, message, again }] of ready.entries()) {
     // Rule E8: the time that a vote has waited for the disk belongs to its age, or the failover would wait that much longer.
-    if (message.kind === 'reply' && !message.pre) message.ageMs = now - state.answeredAt;
+    if (message.kind === 'reply' && !message.pre) message.ageMs = now - state.contact.answeredAt;
     parts.push(encodeMembershipMessage(message, packages));
     // The header may need a datagram of its own, so it is sent only once for all chunks of a state.
     const next = ready[i + 1];

@@ -27,7 +27,7 @@ function mayOutlastOwnDisk(
   // The first cluster state of a term is the condition for every lease (rule E9).
   if (stored.version.term !== document.version.term) return false;
   if (!couldBeReplaced(context, document)) return true;
-  return outlastsDisk && !state.leaving && work() !== 'pending' && haveSameAssignments(stored, document);
+  return outlastsDisk && !state.departure.isLeaving && work() !== 'pending' && haveSameAssignments(stored, document);
 }
 
 /** This node cannot vote for a successor, because it cannot store the vote. */

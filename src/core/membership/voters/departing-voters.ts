@@ -28,11 +28,11 @@ export function borrowDepartingVotes(context: MembershipContext, election: Coord
   const { env, state } = context;
   const { document } = state.record;
   if (election.needsDepartingVotes) election.needsDepartingVotes = false;
-  if (state.kind !== 'voting' || document === null || state.leaving) return;
+  if (state.kind !== 'voting' || document === null || state.departure.isLeaving) return;
   const departing = otherNodeNames(env).filter((name) => isDeparting(state, name));
   if (departing.length === 0 || reachesMajority(context, document, departing)) return;
   // An older daemon would not wait for the change.
-  if (!departing.every((name) => state.peers[name]!.abilities.keepsServing)) return;
+  if (!departing.every((name) => state.peers[name]!.capabilities.keepsServing)) return;
   if (mayBeSiteShutdown(context, document, departing)) return;
   const names = eligibleNodeNames(env, document).filter((name) => !departing.includes(name));
   const staying = answering(context, election).filter(({ name }) => names.includes(name));
@@ -74,13 +74,7 @@ export function isVoteStillNeeded(context: MembershipContextWithoutActions): boo
   const { document } = state.record;
   if (state.kind !== 'voting' || state.election.role !== 'follower' || now >= state.lease.end) return false;
   if (document === null || !isVoter(document.voters, selfVoter(context))) return false;
-  const coordinator = state.peers[state.coordinator ?? ''];
-  if (coordinator?.health !== 'alive' || !coordinator.abilities.keepsServing) return false;
-  return state.departureUnseenSince !== undefined || coordinator.healthFlags.needsDepartingVotes === true;
-}
-
-/** Asks for a lease at once, because the grant shows whether the coordinator needs this node's vote. */
-export function announceDeparture(state: MembershipState): void {
-  state.departureUnseenSince = state.sequence;
-  state.answerOwed = state.append !== null;
+  const coordinator = state.peers[state.contact.coordinator ?? ''];
+  if (coordinator?.health !== 'alive' || !coordinator.capabilities.keepsServing) return false;
+  return state.departure.unseenSince !== undefined || coordinator.healthFlags.needsDepartingVotes === true;
 }

@@ -7,12 +7,10 @@
  */
 import { keepsServingWithoutTarget } from '../../configured/target-loss.js';
 import type { HealthPort } from '../../health/membership-port.js';
-import type { Ms } from '../../input.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import { NEVER, otherNodeNames, type MembershipContextWithoutActions } from '../state.js';
+import { stopTrackingIsolation, observeConnectivity, peerReportedCutOff } from './solo-state.js';
 
-/** After a repair, a ping target can answer a second before the peer's heartbeats arrive. Such replies must not count. */
-const TARGET_STEADY_MS: Ms = 2000;
 /** The time, in node timeouts, by which address resolution can make a peer's heartbeats follow its poll frames. */
 export const HEARTBEAT_LAG_TIMEOUTS = 1.5;
 
@@ -21,28 +19,18 @@ export function updateIsolation(context: MembershipContextWithoutActions, health
   const { env, state, now } = context;
   const [name = ''] = otherNodeNames(env);
   const peer = state.peers[name];
-  if (state.kind !== 'solo' || peer === undefined || !keepsServingWithoutTarget(env.cluster)) {
-    if (state.isolation) delete state.isolation;
-    return;
-  }
-  const own = (state.isolation ??= { degree: ISOLATION.noTarget, targetSince: null, hasReachedTargetAlone: false });
+  if (state.kind !== 'solo' || peer === undefined || !keepsServingWithoutTarget(env.cluster))
+    return stopTrackingIsolation(state.solo);
   const hearsPeer = peer.health === 'alive' || peer.health === 'suspect';
   const hearsOnlyPolls = health.isAliveWithoutHeartbeats(name, now);
   const reachesTarget = health.reachesPingTarget(now) === true;
   const receives = hearsPeer || hearsOnlyPolls || reachesTarget || health.hasClientFrameAfterPeer(name);
-
-  const hasReconnected = (reachesTarget && own.targetSince === null) || (receives && own.degree === ISOLATION.noFrames);
-  if (hearsPeer || state.election.role !== 'coordinator') delete own.contestedAt;
-  else if (hasReconnected || (hearsOnlyPolls && health.peerPresence(name).isServing)) own.contestedAt = now;
-
-  own.targetSince = reachesTarget ? (own.targetSince ?? now) : null;
-  const isTargetSteady = now - (own.targetSince ?? now) >= TARGET_STEADY_MS;
-  if (isTargetSteady && state.isLastNode) own.hasReachedTargetAlone = true;
-  else if (hearsPeer && peer.header?.term === state.record.term) own.hasReachedTargetAlone = false;
-
-  if (isTargetSteady) own.degree = ISOLATION.none;
-  else if (!receives) own.degree = ISOLATION.noFrames;
-  else own.degree = own.hasReachedTargetAlone ? ISOLATION.lostTarget : ISOLATION.noTarget;
+  const isPeerServingUnheard = hearsOnlyPolls && health.peerPresence(name).isServing;
+  const hasSameTermAsPeer = peer.header?.term === state.record.term;
+  const isCoordinator = state.election.role === 'coordinator';
+  const seen = { hearsPeer, reachesTarget, receives, isPeerServingUnheard, hasSameTermAsPeer, isCoordinator };
+  observeConnectivity(state.solo, seen, now);
+  const isTargetSteady = state.solo.isolation?.degree === ISOLATION.none;
 
   // Unequal degrees prove no fault of the peer, because the two nodes notice a target's return at different times.
   const mayPeerBeDeaf = hearsPeer
@@ -54,7 +42,7 @@ export function updateIsolation(context: MembershipContextWithoutActions, health
     (isTargetSteady && health.peerReachesNoTarget(name)) ||
     (isSteady && isOnlyPeerCutOff(context, health))
   )
-    own.peerCutOffAt = now;
+    peerReportedCutOff(state.solo, now);
 }
 
 /** Returns whether the peer's poll frames, on any network, say that it is cut off, while this node is connected. */
@@ -72,8 +60,8 @@ export function isReplacedWhileCutOff({ env, now }: MembershipContextWithoutActi
 /** Rule O12: returns which node has been more isolated, or null if this rule does not decide. */
 export function moreIsolatedNode({ state }: MembershipContextWithoutActions, node: string): 'self' | 'peer' | null {
   const degree = state.peers[node]?.healthFlags.isolation ?? ISOLATION.none;
-  if (state.isolation === undefined || state.isolation.degree === degree) return null;
-  return state.isolation.degree > degree ? 'self' : 'peer';
+  if (state.solo.isolation === undefined || state.solo.isolation.degree === degree) return null;
+  return state.solo.isolation.degree > degree ? 'self' : 'peer';
 }
 
 /**
@@ -82,8 +70,8 @@ export function moreIsolatedNode({ state }: MembershipContextWithoutActions, nod
  */
 export function isPeerCutOff(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const { env, state, now } = context;
-  if (state.isolation === undefined)
+  if (state.solo.isolation === undefined)
     return health.peerReachesNoTarget(otherNodeNames(env)[0] ?? '') || isOnlyPeerCutOff(context, health);
   const timeouts = state.election.role === 'coordinator' ? HEARTBEAT_LAG_TIMEOUTS : 0;
-  return now - (state.isolation.peerCutOffAt ?? NEVER) <= timeouts * env.cluster.timing.nodeTimeoutMs;
+  return now - (state.solo.isolation.peerCutOffAt ?? NEVER) <= timeouts * env.cluster.timing.nodeTimeoutMs;
 }

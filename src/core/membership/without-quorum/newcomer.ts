@@ -28,9 +28,9 @@ export function updateNewcomerStatus(context: MembershipContext, health: HealthP
   const { env, state, now } = context;
   if (state.peers[otherNodeNames(env)[0] ?? '']?.header?.term === state.record.term) endNewcomerStatus(context);
   health.setOwnPresence({
-    isNewcomer: state.newcomer !== undefined,
+    isNewcomer: state.boot.newcomer !== undefined,
     isServing: isServing(context),
-    ...(state.isolation?.degree === ISOLATION.noFrames && { receivesNothing: true }),
+    ...(state.solo.isolation?.degree === ISOLATION.noFrames && { receivesNothing: true }),
     ...(health.clientAccess(now) === 'cut-off' && { isCutOff: true }),
   });
 }
@@ -38,7 +38,8 @@ export function updateNewcomerStatus(context: MembershipContext, health: HealthP
 /** Returns whether the heartbeat header that has just arrived comes from a newcomer that must not displace this node. */
 export function mustOutbidNewcomer(context: MembershipContextWithoutActions, node: string): boolean {
   const { env, state, now } = context;
-  const { election, newcomer } = state;
+  const { election } = state;
+  const { newcomer } = state.boot;
   const peer = state.peers[node];
   const ageS = peer?.healthFlags.newcomerForS;
   if (ageS === undefined || !peer?.header || peer.header.term <= state.record.term) return false;
@@ -57,7 +58,7 @@ export function mustOutbidNewcomer(context: MembershipContextWithoutActions, nod
  */
 export function mustAwaitServingPeer({ env, state, now }: MembershipContextWithoutActions): boolean {
   const peer = state.peers[otherNodeNames(env)[0] ?? ''];
-  if (state.newcomer === undefined || !peer?.header) return false;
+  if (state.boot.newcomer === undefined || !peer?.header) return false;
   if (now - peer.aliveAt >= FAILOVER_TIMEOUTS * env.cluster.timing.nodeTimeoutMs) return false;
   return Object.values(peer.header.jobs).some((job) => job.state === 'running');
 }
@@ -68,7 +69,7 @@ export function mustAwaitServingPeer({ env, state, now }: MembershipContextWitho
  */
 export function yieldingNewcomer(context: MembershipContextWithoutActions, health: HealthPort): 'self' | 'peer' | null {
   const peer = health.peerPresence(otherNodeNames(context.env)[0] ?? '');
-  if (peer.isNewcomer === (context.state.newcomer !== undefined)) return null;
+  if (peer.isNewcomer === (context.state.boot.newcomer !== undefined)) return null;
   if (peer.isNewcomer) return isServing(context) ? 'peer' : null;
   return peer.isServing ? 'self' : null;
 }
@@ -76,5 +77,5 @@ export function yieldingNewcomer(context: MembershipContextWithoutActions, healt
 /** Returns whether the poll frames show that both nodes serve, and only heartbeats can tell which should (rules O9, O12). */
 export function isServingBesideRival(context: MembershipContextWithoutActions, health: HealthPort): boolean {
   const peer = health.peerPresence(otherNodeNames(context.env)[0] ?? '');
-  return (peer.isNewcomer || context.state.isolation !== undefined) && peer.isServing && isServing(context);
+  return (peer.isNewcomer || context.state.solo.isolation !== undefined) && peer.isServing && isServing(context);
 }

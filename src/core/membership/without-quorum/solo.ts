@@ -9,27 +9,27 @@
 import type { HealthPort } from '../../health/membership-port.js';
 import type { Ms } from '../../input.js';
 import { maxLeaseExpiryMs } from '../leases/lease-config.js';
-import { becomeCoordinator } from '../replication/coordinator.js';
+import { beginTermAsCoordinator } from '../replication/coordinator.js';
 import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
 import { updateDurableRecord, isRecordOnDisk } from '../replication/durable.js';
 import { fenceRaceDelayMs } from '../fencing/fence.js';
 import { initialClusterState } from '../elections/formation.js';
 import { isPeerCutOff, isReplacedWhileCutOff, moreIsolatedNode } from './isolation.js';
-import { currentLeaseEnd } from '../leases/lease.js';
+import { renewAndGetLeaseEnd } from '../leases/lease.js';
 import { isAwaitingReturningPeer, isListeningForPeer, mayBeCutOff, peerOf, updateLastNode } from './last-node.js';
 import { isServing, mustAwaitServingPeer, mustOutbidNewcomer, yieldingNewcomer } from './newcomer.js';
 import { becomeFollower, followHigherTerm } from '../elections/role.js';
 import {
   NEVER,
   otherNodeNames,
-  minElectionTimeoutMs,
   selfVoter,
   clusterStateVersionInRecord,
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
 import { forgetRivalCoordinator, noteRivalCoordinator } from '../elections/rival.js';
-import { isElectionDue, scheduleElectionRetry } from '../elections/election-timer.js';
+import { isElectionDue, scheduleElectionRetry } from '../elections/campaign.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
 
 /**
  * Decides whether this node leads, based on the time and the peer's heartbeats. The peer's silence is acted on only if
@@ -54,13 +54,16 @@ export function electCoordinatorWithoutQuorum(
       if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
       // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
       // node steps down instead, unless that peer cannot serve the clients (rule O12).
-      else if (now - Math.max(rivalSince, state.isolation?.peerCutOffAt ?? NEVER) >= env.cluster.timing.nodeTimeoutMs)
+      else if (
+        now - Math.max(rivalSince, state.solo.isolation?.peerCutOffAt ?? NEVER) >=
+        env.cluster.timing.nodeTimeoutMs
+      )
         becomeFollower(context);
     } else if (!isPeerOnline && shouldStepDownAlone(context, health)) becomeFollower(context);
     else forgetRivalCoordinator(context);
     return;
   }
-  if (state.coordinator !== null || !isPeerOnline) forgetRivalCoordinator(context);
+  if (state.contact.coordinator !== null || !isPeerOnline) forgetRivalCoordinator(context);
   if (!mayJudgeSilence || !isRecordOnDisk(state) || health.isLaterClone()) return;
   if (otherCoordinator !== null) {
     if (shouldReplaceDeafPeer(context)) takeOverAsCoordinator(context);
@@ -72,7 +75,7 @@ export function electCoordinatorWithoutQuorum(
 function shouldReplaceDeafPeer(context: MembershipContextWithoutActions): boolean {
   const { env, state, now } = context;
   const isUnheard = now >= state.lease.end && now - peerOf(context)!.aliveAt >= env.cluster.timing.nodeTimeoutMs;
-  return isUnheard && state.isolation?.peerCutOffAt === now;
+  return isUnheard && state.solo.isolation?.peerCutOffAt === now;
 }
 
 /** Rules O9 and O12: keeps this node in office, in a term above the peer's. It must run before the peer's messages are read. */
@@ -84,7 +87,7 @@ function mustOutbid(context: MembershipContextWithoutActions, node: string): boo
   const { env, state, now } = context;
   const peer = state.peers[node];
   if (!peer?.header || peer.header.term <= state.record.term) return false;
-  if (state.isolation === undefined || !isServing(context) || currentLeaseEnd(context) === null)
+  if (state.solo.isolation === undefined || !isServing(context) || renewAndGetLeaseEnd(context) === null)
     return mustOutbidNewcomer(context, node);
   const moreIsolated = moreIsolatedNode(context, node);
   if (moreIsolated !== null) return moreIsolated === 'peer';
@@ -111,7 +114,7 @@ function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
   const header = peerOf(context)!.header!;
   const order = compareVersions(clusterStateVersionInRecord(state.record), header.version);
   const isFirst = order > 0 || (order === 0 && env.self.name < otherNodeNames(env)[0]!);
-  const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(env);
+  const waited = now - state.contact.silentSince >= 5 * minElectionTimeoutMs(env);
   scheduleElectionRetry(context, minElectionTimeoutMs(env));
   return (isFirst || waited) && !mustAwaitServingPeer(context);
 }
@@ -132,7 +135,11 @@ export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutA
   const otherConfigUntil = otherFileAt + nodeTimeoutMs;
   if (health === 'left') return Math.max(state.startedAt, otherConfigUntil);
   const silentAt = Math.max(heardAt, state.startedAt) + nodeTimeoutMs;
-  const overAt = Math.max(silentAt, otherConfigUntil, state.answeredAt + maxLeaseExpiryMs(env, state.record.document));
+  const overAt = Math.max(
+    silentAt,
+    otherConfigUntil,
+    state.contact.answeredAt + maxLeaseExpiryMs(env, state.record.document),
+  );
   return overAt + fenceRaceDelayMs(env, state, otherNodeNames(env)[0] ?? '');
 }
 
@@ -170,7 +177,7 @@ function shouldYieldToPeer(context: MembershipContextWithoutActions, health: Hea
   const newcomer = yieldingNewcomer(context, health);
   if (newcomer !== null) return newcomer === 'self';
   const isPeerServing = health.peerPresence(name).isServing;
-  if (state.isolation !== undefined && isPeerServing !== isServing(context)) return isPeerServing;
+  if (state.solo.isolation !== undefined && isPeerServing !== isServing(context)) return isPeerServing;
   const { election } = state;
   const peer = peerOf(context);
   // Leave the lead to the peer if the last heartbeat from its current daemon run said that it is coordinator. Both
@@ -197,8 +204,8 @@ function takeOverAsCoordinator(context: MembershipContext): void {
   // Count the expiry of the peer's lease from the arrival of its last heartbeat. That is safe, because the peer sent
   // the heartbeat before this node received it.
   const { heardAt, otherFileAt } = peerOf(context) ?? { heardAt: NEVER, otherFileAt: NEVER };
-  const newest = Math.max(state.answeredAt, heardAt, otherFileAt);
-  const election = becomeCoordinator(context, newest + maxLeaseExpiryMs(env, document), {
+  const newest = Math.max(state.contact.answeredAt, heardAt, otherFileAt);
+  const election = beginTermAsCoordinator(context, newest + maxLeaseExpiryMs(env, document), {
     ...document,
     voters: { next: [self] },
     alone: true,

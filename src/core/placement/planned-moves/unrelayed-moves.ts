@@ -12,7 +12,7 @@ export function describeUnrelayedMoves(
     const pkg = findPackage(env.cluster, name);
     // The result of the previous move, in the other direction, may still be repeated.
     const to = membership.record.document?.placements[name]?.node;
-    return (pkg && lastRelayPathFailure(membership, pkg, { to, since })?.failure) ?? [];
+    return (pkg && lastRelayPathFailure(membership.relays, pkg, { to, since })?.failure) ?? [];
   });
   return [...new Set(failures)].map((failure) => `The move was not relayed or drained, because ${failure}`);
 }

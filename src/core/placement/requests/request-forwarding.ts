@@ -305,7 +305,7 @@ function send(context: PlacementStageContext, asked: PendingRequest, coordinator
   const { env, now } = context;
   if (now - asked.sentAt < env.cluster.timing.heartbeatMs) return;
   // An older coordinator would ignore the option. The role can pass to one while the request waits.
-  if ('safe' in asked.request && asked.request.safe && !context.membership.peers[coordinator]?.abilities.haltsSafely)
+  if ('safe' in asked.request && asked.request.safe && !context.membership.peers[coordinator]?.capabilities.haltsSafely)
     return answer(context, asked, { ok: false, code: 'too-old', text: upgradeFirstText([coordinator]) });
   const bytes = encodeForwardedRequest({ id: asked.id, request: asked.request, at: asked.at });
   if (bytes === null)

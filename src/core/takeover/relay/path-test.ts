@@ -87,7 +87,7 @@ function handleMessages(context: PathTestContext, tests: PathTests): void {
       if (message === null) countDroppedInput(context.state, 'relay-report-malformed');
       else if (message.is === 'request') answerRequest(context, tests, node, message);
       else if (message.is === 'reply') handleReply(context, runningTest(tests, message.token), message);
-      else recordPathTestResult(context.membership, message, context.now);
+      else recordPathTestResult(context.membership.relays, message, context.now);
     }
 }
 
@@ -117,9 +117,9 @@ function whyIncomplete({ path, length, there, back }: OwnPathTest): string | nul
 
 function finish(context: PathTestContext, test: OwnPathTest, failure: string | null): void {
   const { membership, now } = context;
-  const mayChangeStatus = failure !== null || membership.failedRelayPaths !== undefined;
+  const mayChangeStatus = failure !== null || membership.relays.failedPaths !== undefined;
   test.result = { failure, repeats: mayChangeStatus ? RESULT_REPEATS : 0 };
-  recordPathTestResult(membership, { is: 'result', path: test.path, length: test.length, failure }, now);
+  recordPathTestResult(membership.relays, { is: 'result', path: test.path, length: test.length, failure }, now);
   sendResult(context, test, failure);
 }
 
@@ -135,7 +135,7 @@ function updateRelays(context: PathTestContext, { own }: PathTests): Set<string>
   const needed = new Set<string>();
   for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) {
     if (!isUntested(relay)) continue;
-    if (membership.peers[relay.peer]?.abilities.answersPathTests !== true) {
+    if (membership.peers[relay.peer]?.capabilities.answersPathTests !== true) {
       settle(context, relay, 'skipped');
       continue;
     }

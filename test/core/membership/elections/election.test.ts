@@ -23,13 +23,13 @@ describe('persistence', () => {
     const bench = new MembershipBench();
     bench.syncs = false;
     bench.setTime(2000).receiveVoteRequest('beta', 1, makeVersion(0, 0));
-    const { id } = bench.state.storing.at(-1)!;
+    const { id } = bench.state.storage.pending.at(-1)!;
     bench.handleInput({ kind: 'persisted', id, failed: { code: 'ENOSPC', text: 'No space left on device' } });
     expect(Object.keys(bench.state.alarms)).toContain('state-not-stored');
     bench.wakeUntil(2999);
-    expect(bench.state.storing).toEqual([]);
+    expect(bench.state.storage.pending).toEqual([]);
     bench.wakeUntil(3000);
-    expect(bench.state.storing).toHaveLength(1);
+    expect(bench.state.storage.pending).toHaveLength(1);
     expect(bench.sentMessages).toEqual([]);
     bench.sync();
     expect(Object.keys(bench.state.alarms)).not.toContain('state-not-stored');
@@ -50,7 +50,7 @@ describe('persistence', () => {
     member.proposeStateChange(bench.env, bench.state, bench.now, { placements }, 'operator', []);
     while (bench.now < 30_000 && bench.role === 'coordinator') {
       bench.wakeUntil(bench.now + 50).receiveAnswer('beta', bench.now, makeVersion(1, 1));
-      const id = bench.state.storing.at(-1)?.id;
+      const id = bench.state.storage.pending.at(-1)?.id;
       if (id !== undefined) bench.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'Read-only' } });
     }
     expect(bench.role).toBe('follower');
@@ -122,7 +122,7 @@ describe('election', () => {
     for (const random of [0, 0.999]) {
       const bench = new MembershipBench({ random });
       bench.setTime(5000).receiveAppend('beta', 1, 1);
-      expect(bench.state.electAt).toBeCloseTo(5000 + 400 * (1 + 0.5 * random), 5);
+      expect(bench.state.campaign.electAt).toBeCloseTo(5000 + 400 * (1 + 0.5 * random), 5);
     }
   });
 
@@ -130,15 +130,15 @@ describe('election', () => {
     const bench = new MembershipBench({ random: 0 });
     const pauses: number[] = [];
     for (let tries = 0; tries < 5; tries++) {
-      const at = bench.state.electAt;
+      const at = bench.state.campaign.electAt;
       bench.wakeUntil(at);
-      pauses.push(bench.state.electAt - at);
+      pauses.push(bench.state.campaign.electAt - at);
     }
     const expected = [400, 600, 900, 1000, 1000].map((ms) => 0.6 * ms);
     for (const [i, ms] of expected.entries()) expect(pauses[i]).toBeCloseTo(ms, 5);
     bench.receiveAppend('beta', 1, 1);
-    bench.wakeUntil(bench.state.electAt);
-    expect(bench.state.tries).toBe(1);
+    bench.wakeUntil(bench.state.campaign.electAt);
+    expect(bench.state.campaign.tries).toBe(1);
   });
 
   test('E4: a node refuses a pre-vote during the no-vote period that follows each message from a coordinator', () => {
@@ -161,7 +161,7 @@ describe('election', () => {
   test('E4: a node that grants a pre-vote postpones its own election', () => {
     const bench = new MembershipBench();
     bench.setTime(1599).receiveVoteRequest('beta', 1, makeVersion(0, 0), true);
-    expect(bench.state.electAt).toBeCloseTo(1599 + 300, 5);
+    expect(bench.state.campaign.electAt).toBeCloseTo(1599 + 300, 5);
   });
 
   test('E4: when two nodes campaign at once, only the one whose name sorts later yields', () => {

@@ -43,7 +43,7 @@ describe('initial cluster formation', () => {
       placements: { web: { node: null, epoch: makeVersion(0, 0), state: 'run' } },
     });
     expect(bench.journal.at(-1)).toMatchObject({ event: 'formed', cause: 'all-present' });
-    expect(bench.last('beta', 'piece').founds).toBe(true);
+    expect(bench.last('beta', 'piece').isFounding).toBe(true);
   });
 
   test('P3: no other node forms the cluster, and no node does if any already has a cluster state', () => {
@@ -73,7 +73,7 @@ describe('initial cluster formation', () => {
   test('P3: a founding node keeps sending the initial cluster state after a restart', () => {
     const bench = new MembershipBench({ record: { document: makeClusterState(makeVersion(0, 0)) } });
     bench.receiveHeader('beta');
-    expect(bench.last('beta', 'piece').founds).toBe(true);
+    expect(bench.last('beta', 'piece').isFounding).toBe(true);
   });
 
   test("P3: with an arbiter, the cluster forms only if the arbiter's key is absent, and only once that key has been created", () => {
@@ -205,7 +205,7 @@ describe('forced start', () => {
     expect(force(bench)).toBeNull();
     expect(bench.state.record.document).toMatchObject({ version: makeVersion(32_000, 0) });
     bench.setTime(5001).handleInput({ kind: 'woke' });
-    expect(bench.last('beta', 'piece').founds).toBe(true);
+    expect(bench.last('beta', 'piece').isFounding).toBe(true);
   });
 
   test('E10: if the node is only waiting for its peer after boot, a forced start ends the wait without changing the cluster state', () => {
@@ -312,7 +312,7 @@ describe('the arbiter', () => {
     const bench = withRegister();
     bench.wakeUntil(1400);
     again(bench, 6, { beat: 1 });
-    expect(bench.state.electAt).toBeCloseTo(1400 + 500, 5);
+    expect(bench.state.campaign.electAt).toBeCloseTo(1400 + 500, 5);
     expect(bench.role).toBe('follower');
   });
 

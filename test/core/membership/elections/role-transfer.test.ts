@@ -16,11 +16,11 @@ function follower() {
 describe('H3', () => {
   test('the successor leads the same term without a disk write, keeps its lease, and waits for all others', () => {
     const { bench, transfer } = follower();
-    const writes = bench.state.storeId;
+    const writes = bench.state.storage.lastRequestedId;
     bench.setTime(1100).receive('beta', transfer);
     expect(bench.state.election).toMatchObject({ role: 'coordinator', committed: VERSION });
     expect(bench.state.election).toHaveProperty('oldLeasesEnd', expect.closeTo(2100));
-    expect([bench.state.storeId, bench.last('gamma', 'append').term]).toEqual([writes, 1]);
+    expect([bench.state.storage.lastRequestedId, bench.last('gamma', 'append').term]).toEqual([writes, 1]);
     expect(member.leaseEnd(bench.env, bench.state, bench.now)).toBe(1900);
   });
 

@@ -6,6 +6,7 @@ import type { Placement } from '../../../../src/core/membership/replication/clus
 import type { MembershipContext, MembershipPeer } from '../../../../src/core/membership/state.js';
 import { makeVersion, MembershipBench } from '../bench.js';
 import { ADDRESS_RESOURCE, FIRST_AGENT } from '../fencing-fixture.js';
+import { abandonRole } from '../../../../src/core/membership/elections/role.js';
 
 export const SOURCE_EPOCH = makeVersion(1, 0);
 export const EPOCH = makeVersion(1, 1);
@@ -69,8 +70,8 @@ export function coordinatorIn(situation: Situation): MembershipContext {
       ...betaFenced,
     } as FenceOperation;
   if (handover) election[handover] = ['web 1.1'];
-  if (situation.isFollower) state.election = { role: 'follower' };
-  if (situation.kind) state.kind = situation.kind;
+  if (situation.isFollower) abandonRole(state);
+  if (situation.kind) Object.assign(state, { kind: situation.kind });
   bench.job('web', situation.isHeldByAlpha ?? false);
   const cluster: Cluster = {
     ...env.cluster,

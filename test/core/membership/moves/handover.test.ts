@@ -174,7 +174,7 @@ test('the source node keeps serving until it learns that the move is committed, 
 });
 
 describe('conditions for a prepared move', () => {
-  const speak = (bench: MembershipBench, node: string, abilities: HeartbeatPart[]): void => {
+  const speak = (bench: MembershipBench, node: string, capabilities: HeartbeatPart[]): void => {
     const words: HeartbeatHeader = {
       storageId: STORAGE_IDS[node]!,
       term: 1,
@@ -183,7 +183,7 @@ describe('conditions for a prepared move', () => {
       leaving: false,
       jobs: {},
     };
-    bench.receiveParts(node, [encodeHeartbeatHeader(words, bench.packages), ...abilities]);
+    bench.receiveParts(node, [encodeHeartbeatHeader(words, bench.packages), ...capabilities]);
   };
   const mayPrepare = (bench: MembershipBench): boolean =>
     member.mayServeUntilNewNodeIsReady(bench.env, bench.state, bench.now, 'web');

@@ -55,7 +55,7 @@ describe('a node whose disk accepts no writes', () => {
     bench.syncs = false;
     bench.receiveAppend('beta', 1, 1);
     expect(decodeHealthFlags(bench.health.words)).toBe(NO_HEALTH_FLAGS);
-    const id = bench.state.storing.at(-1)!.id;
+    const id = bench.state.storage.pending.at(-1)!.id;
     bench.handleInput({ kind: 'persisted', id, failed: { code: 'EROFS', text: 'read-only file system' } });
     expect(decodeHealthFlags(bench.health.words).cannotStore).toBe(true);
   });
@@ -64,7 +64,7 @@ describe('a node whose disk accepts no writes', () => {
     const bench = new MembershipBench();
     bench.syncs = false;
     bench.receiveAppend('beta', 1, 1);
-    const { at } = bench.state.storing[0]!;
+    const { at } = bench.state.storage.pending[0]!;
     bench.wakeUntil(at + 499);
     expect(decodeHealthFlags(bench.health.words)).toBe(NO_HEALTH_FLAGS);
     bench.wakeUntil(at + 500);

@@ -74,8 +74,10 @@ describe('the coordinator', () => {
   test('Q2: the coordinator counts itself as having answered each append at the time it sends it', () => {
     const bench = MembershipBench.coordinator();
     bench.wakeUntil(1810);
-    expect(bench.state.answeredAt).toBe(bench.state.election.role === 'coordinator' && bench.state.election.roundAt);
-    expect(bench.state.answeredAt).toBeGreaterThanOrEqual(1800);
+    expect(bench.state.contact.answeredAt).toBe(
+      bench.state.election.role === 'coordinator' && bench.state.election.roundAt,
+    );
+    expect(bench.state.contact.answeredAt).toBeGreaterThanOrEqual(1800);
   });
 
   test('Q3: a coordinator resigns when its lease expires, and a newly elected one waits 0.7 s before it resigns', () => {

@@ -18,7 +18,7 @@ const APPEND = {
 test('all chunks of a cluster state for 64 nodes are sent, while only the newest messages that wait for a disk sync are kept', () => {
   const { env, state, health, now, sentMessages: said } = new MembershipBench();
   said.length = 0;
-  state.storeId = state.storedId + 1;
+  Object.assign(state.storage, { lastRequestedId: state.storage.lastStoredId + 1 });
   for (let sequence = 0; sequence < MANY; sequence++) {
     enqueueWithoutWaitingForDisk(state, 'beta', { ...APPEND, sequence });
     enqueueMessage(state, 'gamma', { ...APPEND, sequence });
@@ -26,7 +26,7 @@ test('all chunks of a cluster state for 64 nodes are sent, while only the newest
   flushOutbox({ env, state, now, out: [] }, health);
   expect(said).toHaveLength(MANY);
   expect(said.map(({ to }) => to)).not.toContain('gamma');
-  state.storedId = state.storeId;
+  Object.assign(state.storage, { lastStoredId: state.storage.lastRequestedId });
   flushOutbox({ env, state, now, out: [] }, health);
   const late = said.slice(MANY);
   expect(late.length).toBeLessThan(MANY / 10);

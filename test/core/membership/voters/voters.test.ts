@@ -53,7 +53,7 @@ function wanted({
       health: 'left',
       header: null,
       healthFlags: NO_HEALTH_FLAGS,
-      abilities: NO_CAPABILITIES,
+      capabilities: NO_CAPABILITIES,
       incarnation: '',
       heardAt: now,
       otherFileAt: -1e15,
@@ -338,7 +338,7 @@ describe('V2, V3: timing and steps of a voter change', () => {
     const pieced = JSON.stringify(joint);
     bench.receive('gamma', {
       kind: 'piece',
-      founds: false,
+      isFounding: false,
       term: 1,
       version: makeVersion(1, 2),
       index: 0,
