@@ -56,7 +56,7 @@ packages:
     const addresses = [{ local: self.nets[0]!.addresses[0]!.address, family: 4, prefixLength: 24 }];
     const env = { cluster, self, host: { eth0: { addresses } }, wording: ENGLISH, heard: [], jobs: {} };
     const health = {
-      words: [],
+      attachedParts: [],
       peers: {},
       paths: { 'beta public': { state: 'up' } },
       nics: { eth0: { verdict: { health: 'up' }, targets: {} } },
