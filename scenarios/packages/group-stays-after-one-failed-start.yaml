@@ -20,13 +20,22 @@ cluster:
     beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
     gamma: { public: { primary: eth0, address: 10.77.0.3/24 } }
   packages:
-    db: { nodes: [alpha, beta], exclusive: false, resources: [{ address: 10.77.0.100, net: public }, { systemd: db.service }] }
+    db:
+      {
+        nodes: [alpha, beta],
+        exclusive: false,
+        resources: [{ address: 10.77.0.100, net: public }, { systemd: db.service }],
+      }
     app: { nodes: [alpha, beta], exclusive: false, dependsOn: db, resources: [{ systemd: app.service }] }
 steps:
   - { at: 5s, fault: program-slow alpha app start 20s }
   - { at: 5s, fault: program-fail alpha app start 2 }
   - { at: 6s, fault: program-die alpha app 1 }
   - { at: 20s, heal: program-slow alpha app start 20s }
-  - { at: 20s, heal: program-fail alpha app start 2, expect: { within: 10s, throughout: true, programs: { alpha.db: 1 } } }
+  - {
+      at: 20s,
+      heal: program-fail alpha app start 2,
+      expect: { within: 10s, throughout: true, programs: { alpha.db: 1 } },
+    }
   - { at: 31s, expect: { programs: { alpha.app: 1 } } }
 until: 35s

@@ -22,7 +22,8 @@ describe.skipIf(!asRoot || !existsSync(CHECK_NRPE))('NRPE (needs root and nagios
     writeFileSync(join(servers.folder, 'alpha/batond.pid'), /as process (\d+)/.exec(output)![1]!);
     await servers.succeed('beta', 'baton join alpha');
     const commands = Object.entries(COMMANDS).map(
-      ([name, args]) => `command[${name}]=${servers.folder}/bin/baton status ${args} --run-dir ${servers.folder}/own/run`,
+      ([name, args]) =>
+        `command[${name}]=${servers.folder}/bin/baton status ${args} --run-dir ${servers.folder}/own/run`,
     );
     const settings = ['server_address=127.0.0.1', 'allowed_hosts=127.0.0.1', 'nrpe_user=nagios', 'nrpe_group=nagios'];
     writeFileSync(join(servers.folder, 'nrpe.cfg'), [...settings, 'server_port=5666', ...commands, ''].join('\n'));

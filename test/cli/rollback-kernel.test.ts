@@ -34,11 +34,7 @@ describe.skipIf(!asRoot)('a new pair (needs root)', { timeout: 120_000 }, () => 
     const { code, text } = await atTerminal('baton apply --revision 1 --no-rehearsal', 'n');
     expect(text).toMatch(WARNINGS);
     expect([code, text]).toEqual([0, expect.not.stringContaining('[y/N]')]);
-    await servers.fail(
-      'beta',
-      'baton join alpha',
-      /removed from cluster \S+ by revision 3[^]*alpha: baton rollback\n/,
-    );
+    await servers.fail('beta', 'baton join alpha', /removed from cluster \S+ by revision 3[^]*alpha: baton rollback\n/);
     expect(await atTerminal('baton rollback --no-rehearsal', 'n')).toMatchObject({ code: 0 });
     await expect.poll(() => servers.on('beta', 'baton status --check'), { timeout: 60_000 }).toMatchObject({ code: 0 });
   });
