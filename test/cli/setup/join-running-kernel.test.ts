@@ -69,7 +69,7 @@ async function joinAsTieBreaker(lab: NamespacesLab, ssh: string): Promise<void> 
   );
   const words = ['join', 'alpha', '--tie-breaker', '--ssh', ssh, '--credentials', credentials];
   const joined = await lab.runCommand('gamma', words);
-  expect(joined.stdout, joined.stderr).toMatch(/revision 2 is active\.\nThe cluster now uses this tie-breaker/);
+  expect(joined.stdout, joined.stderr).toMatch(/configuration is active\.\nThe cluster now uses this tie-breaker/);
 }
 
 describe.skipIf(reason)(`joining a running pair with quorum: none ${reason ?? ''}`, () => {
