@@ -100,6 +100,8 @@ const PLACES: Record<string, Place> = {
 
 export interface Cell extends Omit<Place, 'faults'> {
   title: string;
+  /** What the console says below its drawing. A host whose only cable is dead is reported as offline. */
+  culprit: RegExp;
   state: FaultyPathState;
   faults: string[];
 }
@@ -109,6 +111,7 @@ export const CELLS = Object.entries(PLACES).flatMap(([name, { part, mention, fau
     title: `a ${kind} ${name}`,
     part,
     mention,
+    culprit: name === 'host cable' && kind === 'dead' ? /h3 is offline\. Check its power, its cables/ : mention,
     state: STATES[kind],
     faults: faults[kind],
   })),

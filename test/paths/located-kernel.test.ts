@@ -124,7 +124,7 @@ async function checkCell(cell: Cell): Promise<void> {
   const { watch } = await readJson<{ watch: { token: string } }>(lab, 'console');
   await vi.waitFor(async () => {
     const { drawing = '', hearing = '' } = await readConsole(lab, watch.token);
-    expect(/class="culprit".*/s.exec(drawing)?.[0]).toMatch(cell.mention);
+    expect(/class="culprit".*/s.exec(drawing)?.[0]).toMatch(cell.culprit);
     const cells = hearing.matchAll(new RegExp(`<td class="${cell.state}" title="(\\S+) → ([\\w/.]+)`, 'g'));
     expectOnlyAffected(
       cell,

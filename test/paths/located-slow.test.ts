@@ -55,7 +55,7 @@ async function checkCell(cell: Cell): Promise<void> {
   const seen = { faults: await faultsOn(lab, OBSERVER), problems: await problemsOn(lab, OBSERVER) };
   expect(await isReported(), JSON.stringify(seen)).toBe(true);
   const { regions } = liveView(snapshotOf(lab.clusterOf(OBSERVER), (await lab.status(OBSERVER))!), false, []);
-  expect(/class="culprit".*/s.exec(regions.drawing)?.[0]).toMatch(cell.mention);
+  expect(/class="culprit".*/s.exec(regions.drawing)?.[0]).toMatch(cell.culprit);
 }
 
 for (const cell of CELLS)
