@@ -45,8 +45,9 @@ const RESTART = 'a restart';
 const BUSY_LAN = 'standby interface, IPv4 and IPv6, 1,000 unrelated requests a second';
 
 const CPU_PERCENT = 2;
-const MEMORY_MB = 50;
-const START_MS = 300;
+// These two budgets leave less than a tenth of room on an Intel Xeon at 2 GHz, the slowest machine of the benchmarks.
+const MEMORY_MB = 60;
+const START_MS = 400;
 const COMMAND_MS = 150;
 
 type Program = 'baton' | 'keepalived';
