@@ -25,12 +25,19 @@ function counted<T>(data: T): T {
   const proxy: object = new Proxy(data, {
     get(from, key, self) {
       reads++;
-      return counted(Reflect.get(from, key, self) as unknown);
+      const value = Reflect.get(from, key, self) as unknown;
+      return key === 'election' ? withCountedFields(value as Record<string, unknown>) : counted(value);
     },
   });
   proxies.set(data, proxy);
   proxies.set(proxy, proxy);
   return proxy as T;
+}
+
+/** Counts the reads below the record's fields. The election role needs this, because the code compares it by identity. */
+function withCountedFields(record: Record<string, unknown>): object {
+  for (const [name, field] of Object.entries(record)) record[name] = counted(field);
+  return record;
 }
 
 /** Returns a replacement for the class `Node` that records the cost of each step in `steps`. */
