@@ -78,7 +78,7 @@ async function serves(baton: string, namespace: Namespace, env: NodeJS.ProcessEn
   const ended = new Promise((resolve) => daemon.on('close', resolve));
   try {
     while (!existsSync(join(places.BATON_RUN_DIR, 'control.sock')) && daemon.exitCode === null) await sleep(100);
-    expect((await run('ip', [...inside, 'status'], options)).stdout).toMatch(/^cluster lone, node alpha\n/m);
+    expect((await run('ip', [...inside, 'status'], options)).stdout).toMatch(/^alpha +online +eth0 up/m);
   } finally {
     daemon.kill('SIGTERM');
     await ended;
