@@ -49,7 +49,9 @@ describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => 
     await allWell();
     const failed = await baton('alpha', 'drill web --stay 100ms --within 100ms');
     expect(failed.code).toBe(1);
-    expect(failed.stdout).toMatch(/alpha → beta .*%[^]*failed: the move to beta was too slow.*web is running on alpha/);
+    expect(failed.stdout).toMatch(
+      /alpha → beta .* ms\n[^]*failed: the move to beta was too slow.*web is running on alpha/,
+    );
   });
 
   test('a failover drill schedule is written to the configuration file of every node, and the active node runs it', async () => {
