@@ -30,6 +30,12 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
     cause:
       'A port is blocked on one node, while the link of the other and the switch flap. A package leaves the blocked node 13 s later.',
   },
+  {
+    seed: 129_934_637,
+    kind: 'needless-disruption',
+    cause:
+      'A different port is blocked on each node. With reachability.failover, the package moves three times, and no move helps.',
+  },
 ];
 
 /** Nothing is excused against a release, so a listed history still reveals a regression. */
