@@ -57,7 +57,7 @@ export function findMountedDevice(mount: Mount, hasMounted: boolean): Device | n
 }
 
 /**
- * Returns the mount that holds the path for process 1, because commands share its mounts and not those of batond's sandbox.
+ * Returns the mount that contains the path for process 1, because commands share its mounts and not those of batond's sandbox.
  * If hidepid hides that process, the mounts of this one are used.
  */
 export function findMountOf(path: string): TableEntry | undefined {

@@ -458,7 +458,7 @@ export interface NodeStatus {
   roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
   /** The nodes that an operator has stopped or removed. */
   halted: string[];
-  /** Those of `halted` that an operator has removed. It is absent if there are none, and in versions up to 0.10.0. */
+  /** The halted nodes that an operator has removed. The field is absent if there are none, and in versions up to 0.10.0. */
   removed?: string[];
   /** What baton avoids at present, as far as this node knows. It is absent if there is nothing. */
   avoided?: Avoidance[];

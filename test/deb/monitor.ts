@@ -64,7 +64,7 @@ function fetchFromConsole(on: DebianMachine, path: string, options = ''): string
 }
 
 interface Location {
-  /** What the status and the console must say. */
+  /** The text that the status and the console must show. */
   words: RegExp;
   metric: RegExp;
 }

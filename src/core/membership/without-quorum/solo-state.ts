@@ -26,7 +26,7 @@ export interface SoloState {
   isolation?: Readonly<Isolation>;
 }
 
-/** What this node receives at one moment. */
+/** The signals that this node receives at one moment. */
 interface Connectivity {
   hearsPeer: boolean;
   reachesTarget: boolean;
