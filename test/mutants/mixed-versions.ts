@@ -44,6 +44,13 @@ import { upgradeStatus } from '../../../src/client/released-status.js';`,
       // S5 and S23 compare a state machine with a twin, which must be of the same version.
       { file: 'src/simulation/invariant/inert-input.ts', find: 'new Node(', replace: 'new machine.constructor(' },
       { file: 'src/simulation/invariant/checked-shortcuts.ts', find: 'new Node(', replace: 'new machine.constructor(' },
+      // Versions up to 0.10.0 call `lastInputs` `rest`.
+      {
+        file: 'src/simulation/invariant/checked-shortcuts.ts',
+        find: 'takeover.floating.facts = [];',
+        replace: `if (original.packages.rest) packages.rest = { ...original.packages.rest, own: [], all: [] };
+takeover.floating.facts = [];`,
+      },
       // Versions up to 0.10.0 keep these fields at the top of the membership state.
       {
         file: 'src/simulation/invariant/checked-shortcuts.ts',
