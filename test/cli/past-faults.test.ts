@@ -76,7 +76,7 @@ test.each<{ why: string; losses: (from: string, to: string) => string | false; l
   expect(report(NICS, 20, losses).map((line) => line.replace('60 s', '1 min'))).toEqual(lines);
 });
 
-test('neither end of a lone pair is blamed, and the other network does not vouch for it', () => {
+test('neither end of a lone pair is blamed, and the other network does not count as evidence', () => {
   const nics = ['alpha/eth0', 'beta/eth0', 'alpha/eth1', 'beta/eth1'];
   expect(report(nics, 5, (from) => from.endsWith('eth1') && '0xx')).toEqual([
     expect.stringMatching(/^The path \w+\/eth1 → \w+\/eth1, like 1 other, was dead/),

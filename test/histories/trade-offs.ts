@@ -241,7 +241,7 @@ export const TRADE_OFFS = {
   },
   'lossy-on-two-nodes': {
     reason:
-      'Nobody can foresee that the worse of two lossy links is repaired first. The package can then stay on the other for good.',
+      'baton cannot predict that the worse of two lossy links is repaired first. The package can then stay on the other indefinitely.',
     introducedIn: '0.10.0',
     boundMs: Infinity,
     find: staysOnLessLossyNodes,
