@@ -175,10 +175,9 @@ export interface PackagesState {
   requestedNodes: Record<string, string>;
   /** The times at which each package was moved automatically, within its `movesWindow`. */
   moves: Record<string, Ms[]>;
-  /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
-  failovers?: Record<string, { count: number; resets: number; at: Ms }>;
-  probeFailovers?: Record<string, { count: number; resets: number; at: Ms }>;
-  optionalMoves?: Record<string, { count: number; resets: number; at: Ms }>;
+  failovers?: Record<string, ObservedFailoverCount>;
+  probeFailovers?: Record<string, ObservedFailoverCount>;
+  optionalMoves?: Record<string, ObservedFailoverCount>;
   /** The hold on each `package@node` on which a start failed. After its end, an entry still prevents a failback. */
   failed: Record<string, Hold>;
   /** Whether the last evaluation found a placement that should change. */
@@ -303,12 +302,22 @@ export interface ClusterSnapshot {
     PackagesState,
     'requestedNodes' | 'moves' | 'failed' | 'failovers' | 'probeFailovers' | 'optionalMoves' | 'prerequisites'
   > &
-    Partial<Pick<PackagesState, 'tasks'>>;
+    Partial<Pick<PackagesState, 'tasks' | 'since'>>;
   /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
   lasts: (condition: string, forMs: Ms) => boolean;
   /** Requests another evaluation at that time, even if nothing else changes. */
   wakeAt: (at: Ms) => void;
   wording: Wording;
+}
+
+/** A package's failover count and its number of resets in the cluster state. */
+interface ObservedFailoverCount {
+  count: number;
+  resets: number;
+  /** The time at which this node first saw these numbers. */
+  at: Ms;
+  /** The time at which it saw the failover before the last one. */
+  previousAt?: Ms;
 }
 
 export interface LastPlacementInputs {

@@ -220,9 +220,10 @@ export function trackFailoverCounts(
     for (const series of SERIES) {
       const { resets = 0 } = order;
       const count = order[series]?.count ?? 0;
-      const noted = state[series]?.[name] ?? { count: 0, resets: 0 };
+      const noted = state[series]?.[name] ?? { count: 0, resets: 0, at: now };
       if (count === noted.count && resets === noted.resets) continue;
-      (state[series] ??= {})[name] = { count, resets, at: now };
+      const isRepeated = noted.count > 0 && count > noted.count;
+      (state[series] ??= {})[name] = { count, resets, at: now, ...(isRepeated && { previousAt: noted.at }) };
       if (resets === noted.resets) continue;
       delete state.moves[name];
       retainEntries(state.failed, (place) => !place.startsWith(`${name}@`));
