@@ -97,7 +97,7 @@ assert data.recv(99).startswith(b"content")`,
     await pair.waitForClient(`python3 ${client}`);
   });
 
-  test('rsyslog moves, but not to a node on which it listens on the wrong address', async (context) => {
+  test('rsyslog moves, and raises an alarm on a node on which it listens on the wrong address', async (context) => {
     const { expect } = context;
     const pair = new ServicePair(context);
     await pair.start({ ports: ['514/udp'] });
@@ -105,13 +105,14 @@ assert data.recv(99).startswith(b"content")`,
     const logger = pair.spawn('client', LOGGER);
     await pair.waitForPort(({ state, isListening }) => state === 'never-answered' && isListening === true);
     expect(await pair.isHealthy()).toBe(true);
-    expect([(await pair.baton('package move web')).code, pair.owner]).toEqual([1, 'alpha']);
     await alpha.nextMessage();
+    expect([(await pair.baton('package move web')).code, pair.owner]).toEqual([0, 'beta']);
+    expect([await pair.watchAlarms(), pair.owner]).toEqual([['port-unanswered'], 'beta']);
 
     await wrong.server.stop();
     const beta = startCollector(pair, 'beta');
-    expect(await pair.baton('package move web --to beta')).toMatchObject({ code: 0 });
     await beta.nextMessage();
+    await pair.waitFor('the end of the alarm', async () => (await pair.alarms()).length === 0);
     await logger.stop();
     expect(await pair.watchAlarms()).toEqual([]);
 
