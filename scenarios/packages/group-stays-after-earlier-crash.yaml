@@ -25,10 +25,12 @@ cluster:
     app: { nodes: [alpha, beta], exclusive: false, dependsOn: db, resources: [{ systemd: app.service }] }
 steps:
   - { at: 4s, fault: program-die alpha app 1 }
-  - { at: 9s, fault: program-slow alpha app start 6s + program-fail alpha app start 2 }
+  - { at: 9s, fault: program-slow alpha app start 6s }
+  - { at: 9s, fault: program-fail alpha app start 2 }
   - { at: 10s, fault: program-die alpha app 1 }
+  - { at: 12s, heal: program-slow alpha app start 6s }
   - at: 12s
-    heal: program-slow alpha app start 6s + program-fail alpha app start 2
+    heal: program-fail alpha app start 2
     expect: { within: 10s, throughout: true, programs: { alpha.db: 1 } }
   - { at: 23s, expect: { programs: { alpha.app: 1 } } }
 until: 25s

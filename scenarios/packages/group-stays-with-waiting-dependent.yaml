@@ -30,10 +30,12 @@ cluster:
       resources: [{ systemd: app.service }, { systemd: { unit: agent.service, startTimeout: 3s } }]
     web: { nodes: [alpha, beta], dependsOn: app, resources: [{ address: 10.77.0.102, net: public }] }
 steps:
-  - { at: 4s, fault: program-slow alpha app start 6s + program-fail alpha app start 2 }
+  - { at: 4s, fault: program-slow alpha app start 6s }
+  - { at: 4s, fault: program-fail alpha app start 2 }
   - { at: 5s, fault: program-die alpha app 1 }
+  - { at: 7s, heal: program-slow alpha app start 6s }
   - at: 7s
-    heal: program-slow alpha app start 6s + program-fail alpha app start 2
+    heal: program-fail alpha app start 2
     expect: { within: 10s, throughout: true, programs: { alpha.db: 1 } }
   - { at: 18s, expect: { programs: { alpha.app: 2 } } }
 until: 20s
