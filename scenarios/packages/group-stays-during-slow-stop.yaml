@@ -23,7 +23,11 @@ cluster:
       nodes: [alpha, beta]
       exclusive: false
       resources: [{ address: 10.77.0.100, net: public }, { systemd: db.service }]
-    app: { nodes: [alpha, beta], exclusive: false, dependsOn: db, resources: [{ systemd: app.service }] }
+    app:
+      nodes: [alpha, beta]
+      exclusive: false
+      dependsOn: db
+      resources: [{ systemd: { unit: app.service, startTimeout: 3s } }]
 steps:
   - { at: 5s, do: 'alpha: package move db --to beta', expect: { within: 3s, programs: { beta.app: 1 } } }
   - { at: 9s, fault: program-slow beta app halt 6s }
