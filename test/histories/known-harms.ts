@@ -36,6 +36,18 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
     cause:
       'A different port is blocked on each node. With reachability.failover, the package moves three times, and no move helps.',
   },
+  {
+    seed: 201_464_963,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A package leaves a flapping link, and the link of its new node then flaps for longer. It returns only after that has ended.',
+  },
+  {
+    seed: 201_465_001,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A package leaves a link that loses 5% of its frames for a node on which the service is not bound to the virtual IP. The move is undone after 8 s.',
+  },
 ];
 
 /** Nothing is excused against a release, so a listed history still reveals a regression. */
