@@ -25,7 +25,12 @@ const SERVER = "require('http').createServer((_, response) => response.end()).li
 
 function shell(lab: Lab, node: string, line: string): ReturnType<typeof runUnchecked> {
   const baton = `baton() { '${process.execPath}' '${batonExecutablePath()}' "$@"; }`;
-  const env = { ...process.env, NO_COLOR: '1', BATON_RUN_DIR: lab.pathOf(node, 'run') };
+  const env = {
+    ...process.env,
+    NO_COLOR: '1',
+    BATON_CONFIG: lab.pathOf(node, 'cluster.yaml'),
+    BATON_RUN_DIR: lab.pathOf(node, 'run'),
+  };
   return runUnchecked('ip', ['netns', 'exec', lab.namespaceOf(node), 'sh', '-c', `${baton}; ${line}`], '', env);
 }
 
