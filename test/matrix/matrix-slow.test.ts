@@ -34,6 +34,12 @@ const REGRESSIONS: Record<string, string[]> = {
   gateway: ['close-port beta, cut alpha.eth0'],
 };
 
+/**
+ * This outage at the site `gateway` is a known fault, which docs/reference/guarantees.md states. alpha already receives nothing
+ * from beta when its own port dies, so it keeps its diagnosis of a one-way link, and never suspects that port.
+ */
+const KNOWN_GATEWAY_OUTAGE = 'drop out beta.eth0, drop both alpha.eth0, repair drop out beta.eth0';
+
 const rank = (name: string): string => createHash('sha256').update(`${SEED} ${name}`).digest('hex');
 
 describe.each(Object.entries(SITES))('at the site %s', (siteName, site) => {
@@ -44,6 +50,7 @@ describe.each(Object.entries(SITES))('at the site %s', (siteName, site) => {
     histories
       .filter(mustServe)
       .map(describeHistory)
+      .filter((name) => siteName !== 'gateway' || name !== KNOWN_GATEWAY_OUTAGE)
       .sort((a, b) => rank(siteName + a).localeCompare(rank(siteName + b)))
       .slice(0, repetitions(count));
   const lasting = faultSequences(site).map((faults) => ({ faults }));
@@ -69,4 +76,9 @@ test('the check notices an outage, such as the documented one with blocked heart
   expect(nodesThatCanServe(SITES['plain']!, faults)).toEqual(['beta']);
   expect(documentedOutage(SITES['plain']!, faults)).not.toBeNull();
   expect(await playCase(SITES['plain']!, { faults })).toMatchObject({ isServed: false, holders: ['alpha'] });
+});
+
+test('the known outage of a gateway still occurs, so that its exception ends with its fix', async () => {
+  const history = repairHistories(SITES['gateway']!).find((it) => describeHistory(it) === KNOWN_GATEWAY_OUTAGE)!;
+  expect(await playCase(SITES['gateway']!, history)).toMatchObject({ isServed: false, holders: ['alpha'] });
 });
