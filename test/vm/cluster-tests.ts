@@ -19,6 +19,8 @@ const handover = (from: string, to: string): Transition => ({
 export function describeClusterOn(version: KernelVersion): void {
   describe(`a cluster on Linux ${version}, on a VLAN over a bond, with IPv4 and IPv6`, () => {
     let seen: Observations;
+    /** CI prints only both ends of a long message and no difference, so the observation precedes the logs. */
+    const explain = (observed: unknown): string => `${JSON.stringify(observed)}\n${seen.diagnostics}`;
 
     beforeAll(async () => {
       const output = await withVmFixture(version, async (fixture) => {
@@ -30,7 +32,7 @@ export function describeClusterOn(version: KernelVersion): void {
     }, SETUP_WITHIN_MS);
 
     it('a planned move loses no ping', () => {
-      expect(seen.move, `${JSON.stringify(seen.move?.pings)}\n${seen.diagnostics}`).toMatchObject({
+      expect(seen.move, explain(seen.move)).toMatchObject({
         ...handover('alpha', 'beta'),
         pings: inBothFamilies({ lost: 0, duplicated: 0 }),
       });
@@ -38,7 +40,7 @@ export function describeClusterOn(version: KernelVersion): void {
     });
 
     it('a drain keeps established connections on the old node, while new ones reach the new node', () => {
-      expect(seen.drain, seen.diagnostics).toEqual({
+      expect(seen.drain, explain(seen.drain)).toEqual({
         ...handover('alpha', 'beta'),
         fresh: inBothFamilies('beta'),
         established: inBothFamilies('alpha'),
@@ -47,15 +49,18 @@ export function describeClusterOn(version: KernelVersion): void {
 
     it('the active and the backup port of the bond have their own speed, counters and switch port', () => {
       const port = (name: string): object => ({ speedMbps: 10_000, errors: { rxCrc: 0 }, neighbor: { port: name } });
-      expect(seen.link?.ports, seen.diagnostics).toMatchObject({ eth0: port('alpha-eth0'), eth1: port('alpha-eth1') });
+      expect(seen.link?.ports, explain(seen.link?.ports)).toMatchObject({
+        eth0: port('alpha-eth0'),
+        eth1: port('alpha-eth1'),
+      });
     });
 
     it('the active node counts the clients that a port answers', () => {
-      expect(seen.countedAddresses, seen.diagnostics).toEqual(['10.77.0.100', 'fd77::100']);
+      expect(seen.countedAddresses, explain(seen.countedAddresses)).toEqual(['10.77.0.100', 'fd77::100']);
     });
 
     it('S1: another node takes over from a hung daemon, and two nodes never answer at once', () => {
-      expect(seen.hang, seen.diagnostics).toEqual({
+      expect(seen.hang, explain(seen.hang)).toEqual({
         ...handover('beta', 'alpha'),
         whileHung: inBothFamilies('alpha'),
         stillConfigured: inBothFamilies(true),

@@ -172,8 +172,8 @@ try {
   await startNodes();
   // The addresses appear before the daemons have finished building their gates.
   const isStarted = async (): Promise<boolean> =>
-    (await statusOfAlpha()).packages.every(({ state }) => state === 'running');
-  await waitUntil('the packages run', isStarted, PATIENCE);
+    (await statusOfAlpha()).packages.every(({ state, node }) => state === 'running' && node === 'alpha');
+  await waitUntil('the packages run on alpha', isStarted, PATIENCE);
   advertiseSwitchPorts();
   await sleep(AFTER_START_MS);
   observations.move = await observe(ADDRESSES.plain, move);

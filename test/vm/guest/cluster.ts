@@ -99,7 +99,9 @@ export async function startNodes(): Promise<void> {
     const server = [`TCP6-LISTEN:${SERVER_PORT},fork`, `SYSTEM:while read line; do echo ${node}; done,nofork`];
     spawn('ip', ['netns', 'exec', node, 'socat', ...server], { stdio: 'ignore' });
   }
-  await Promise.all([...DAEMONS.values()].map((daemon) => daemon.start()));
+  // If three daemons start at once on the only processor, alpha may miss the start timeout and lose its packages. The
+  // cluster forms only when the last node is present, so the others are idle by then.
+  for (const daemon of DAEMONS.values()) await daemon.start();
 }
 
 /** Sends an LLDP frame from each of the switch's ports toward alpha. */
