@@ -6,9 +6,12 @@ import { asRoot } from '../../drivers/linux/inside.js';
 describe.skipIf(!asRoot)('a pair with DHCP (needs root)', { timeout: 120_000 }, () => {
   let servers: Servers;
   const endLease = (host: Host, number: number) => servers.spaces[host].ip(`address del 10.77.0.${number}/24 dev eth0`);
-  const lease = (host: Host, number: number): void => {
+  const addAddress = (host: Host, number: number) =>
     servers.spaces[host].ip(`address replace 10.77.0.${number}/24 dev eth0 valid_lft 3600 preferred_lft 3600`);
-    servers.spaces[host].ip('route replace default via 10.77.0.254');
+  const addDefaultRoute = (host: Host) => servers.spaces[host].ip('route replace default via 10.77.0.254');
+  const lease = (host: Host, number: number): void => {
+    addAddress(host, number);
+    addDefaultRoute(host);
   };
   /** Polls the first problem of the host's status. */
   const firstProblem = (host: Host) =>
@@ -38,12 +41,19 @@ describe.skipIf(!asRoot)('a pair with DHCP (needs root)', { timeout: 120_000 }, 
     await firstProblem('alpha').toMatch(/^HEALTHY/);
   });
 
-  test('an expired lease is an outage in spite of the prefix length, until the lease returns', async () => {
+  test('an expired lease is an outage in spite of the prefix length, until the address and the route return', async () => {
     endLease('alpha', 1);
     servers.spaces.alpha.ip('route flush default');
     await firstProblem('alpha').toMatch(/^CRITICAL vip \S+ is DOWN(?!.*(?:\/24|firewall)).*run: systemctl stop batond/);
     await firstProblem('beta').toMatch(/run `systemctl stop batond` on alpha/);
-    lease('alpha', 1);
+    // The subnet has no route until batond has put the virtual IP behind the returned address. The kernel refuses a
+    // default route before that, and dhclient does not retry.
+    addAddress('alpha', 1);
+    await expect.poll(() => servers.spaces.alpha.ip('route'), { timeout: 45_000 }).toContain('10.77.0.0/24');
+    await firstProblem('alpha').toMatch(
+      /^CRITICAL vip \S+ is being served by alpha, but only clients in the same subnet/,
+    );
+    addDefaultRoute('alpha');
     await firstProblem('alpha').toMatch(/^HEALTHY/);
   });
 });
