@@ -7,7 +7,7 @@ import type { Ms } from '../../input.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
-import { nodeOf, type HealthContextWithoutActions } from '../state.js';
+import { nodeOf, type HealthContextWithoutActions, type HealthState } from '../state.js';
 import { netQualityOf } from './access.js';
 import { limitsOf } from './matrix.js';
 import { paceOf } from './pace.js';
@@ -44,6 +44,12 @@ export function trackOutages({ state, now }: HealthContextWithoutActions, net: N
     quality.flapping ??= { outages: [], suspectedAt: null, isProven: false };
     quality.flapping.outages.push({ from: now, until: null, totals });
   }
+}
+
+/** Returns whether one of this node's networks has had more than one outage within `FLAPPING_WINDOW_MS`. */
+export function hasRepeatedOutage(state: HealthState): boolean {
+  const nets = Object.values(state.quality?.nets ?? {});
+  return nets.some(({ flapping }) => flapping !== undefined && flapping.outages.length > 1);
 }
 
 /** Returns the counts of all probes that the local NICs have exchanged with the NIC of another node. */
