@@ -380,6 +380,8 @@ describe('the test kit', () => {
     expect(builtByHand).toEqual([
       // It tests `build` and `destroy` themselves.
       'test/drivers/simulator/lab-slow.test.ts',
+      // It compares what clients get from two versions, and its faults depend on how long a program has run.
+      'test/histories/groups/play.ts',
       'test/kit/simulator.ts',
       // These two pass invented facts to a single invariant.
       'test/simulation/invariant/lossy-links.test.ts',

@@ -7,9 +7,8 @@ import { MutantBuilder } from '../mutants/build.js';
 import { withReleasedDaemons } from '../mutants/mixed-versions.js';
 import type { Mutant } from '../mutants/mutant.js';
 import { RELEASES, type Release } from '../release.js';
-import type { History } from './history.js';
 import { PLANTED_RULES, type PlantedRule } from './planted-rules.js';
-import type { play, Play } from './play.js';
+import type { play, playGroup } from './players.js';
 
 /** `current` is the source as it is, and `staying-put` is that source without its optional moves. A planted rule is added to it. */
 export type ContenderName = 'current' | 'staying-put' | PlantedRule | Release;
@@ -21,6 +20,7 @@ const isPlanted = (name: ContenderName): name is PlantedRule => name in PLANTED_
 export interface Contender {
   name: ContenderName;
   play: typeof play;
+  playGroup: typeof playGroup;
 }
 
 const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
@@ -35,9 +35,11 @@ function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {
 }
 
 /** The candidate is compared with several references, but has to play each history only once. */
-function rememberingPlays(playAnew: typeof play): typeof play {
-  const plays = new WeakMap<History, Play[][]>();
-  return async (history, timingSeed) => {
+function rememberingPlays<H extends object, Result>(
+  playAnew: (history: H, timingSeed: number) => Promise<Result>,
+): (history: H, timingSeed?: number) => Promise<Result> {
+  const plays = new WeakMap<H, Result[]>();
+  return async (history, timingSeed = 0) => {
     const known = plays.get(history) ?? [];
     plays.set(history, known);
     known[timingSeed] ??= await playAnew(history, timingSeed);
@@ -46,13 +48,13 @@ function rememberingPlays(playAnew: typeof play): typeof play {
 }
 
 export async function buildContender(name: ContenderName): Promise<Contender> {
-  const builder = new MutantBuilder('test/histories/play.ts');
+  const builder = new MutantBuilder('test/histories/players.ts');
   const folder = createTempDirectory('contender');
   try {
     const file = join(folder, 'play.mjs');
     writeFileSync(file, await builder.build(changeFor(name)));
-    const bundle = (await import(pathToFileURL(file).href)) as Pick<Contender, 'play'>;
-    return { name, play: rememberingPlays(bundle.play) };
+    const bundle = (await import(pathToFileURL(file).href)) as Omit<Contender, 'name'>;
+    return { name, play: rememberingPlays(bundle.play), playGroup: rememberingPlays(bundle.playGroup) };
   } finally {
     removeDirectory(folder);
     await builder.end();

@@ -83,7 +83,7 @@ interface Occasion {
   fromMs: Ms;
 }
 
-const integer = (random: Random, from: number, to: number): number => Math.round(random.between(from, to));
+export const integer = (random: Random, from: number, to: number): number => Math.round(random.between(from, to));
 
 function perhapsRepaired({ random, fromMs }: Occasion, text: string, node?: string): TimedFault[] {
   const repair = chance(random, 0.5) && { repairedMs: fromMs + integer(random, 1000, 15_000) };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Contender, ContenderName } from './contenders.js';
+import type { ContenderName } from './contenders.js';
 import { END_MS, type History } from './history.js';
-import { judgeHistory, judgePlays } from './judge.js';
+import { judgeHistory, judgePlays, type SitePlayer } from './judge.js';
 import { findKnownHarm, KNOWN_HARMS } from './known-harms.js';
 import type { Play } from './play.js';
 import { shortenHistory } from './shorten.js';
@@ -271,7 +271,7 @@ test.each<{ candidate: ContenderName; reference: ContenderName; is: string }>([
   { candidate: 'current', reference: '0.10.0', is: 'worse' },
   { candidate: 'return-once', reference: '0.10.0', is: 'worse' },
 ])('harm that 0.10.0 accepted is $is for $candidate against $reference', async ({ candidate, reference, is }) => {
-  const contender = (name: ContenderName, play: Play): Contender => ({ name, play: () => Promise.resolve([play]) });
+  const contender = (name: ContenderName, play: Play): SitePlayer => ({ name, play: () => Promise.resolve([play]) });
   const undone = played({ ...MOVES, 18: 'alpha' }, [[9, 18]]);
   const verdict = await judgeHistory(historyOf([]), contender(candidate, undone), contender(reference, STAYS));
   expect(verdict).toMatchObject({ is });
@@ -281,11 +281,35 @@ test.each([
   { worseWith: [1], is: 'no-worse' },
   { worseWith: [1, 3], is: 'worse' },
 ])('a history that is worse with the timing seeds $worseWith is $is', async ({ worseWith, is }) => {
-  const contender = (seeds: number[]): Contender => ({
+  const contender = (seeds: number[]): SitePlayer => ({
     name: 'current',
     play: (_, seed) => Promise.resolve([STAYS, seeds.includes(seed) ? played(MOVES, [[10, 50]]) : STAYS]),
   });
   expect(await judgeHistory(historyOf([]), contender(worseWith), contender([]))).toMatchObject({ is });
+});
+
+const pull = (from: number, to: number, text = 'cut alpha.eth0') => ({
+  text,
+  fromMs: 1000 * from,
+  repairedMs: 1000 * to,
+});
+
+test.each([
+  { why: 'the second outage of a cable', faults: [pull(10, 11), pull(20, 23)], until: 23, is: 'trade-off' },
+  { why: 'its third outage', faults: [pull(10, 11), pull(15, 16), pull(20, 23)], until: 23, is: 'worse' },
+  { why: 'a long second outage', faults: [pull(10, 11), pull(20, 24)], until: 24, is: 'worse' },
+  { why: 'a restart after the second outage', faults: [pull(10, 11), pull(20, 23)], until: 31, is: 'worse' },
+  {
+    why: 'a short delay after a switch returns',
+    faults: [pull(19, 20, 'switch-off left')],
+    until: 22.5,
+    is: 'trade-off',
+  },
+  { why: 'a longer delay', faults: [pull(19, 20, 'switch-off left')], until: 22.7, is: 'worse' },
+])('against 0.11.0, the verdict on $why is $is', ({ faults, until, is }) => {
+  const candidate = played({ 0: 'alpha' }, [[20, until]]);
+  const comparison = { history: historyOf(faults), candidate, reference: played({ 0: 'alpha', 11: 'beta' }, []) };
+  expect(judgePlays(comparison, tradeOffsAgainst('0.11.0'))).toMatchObject({ is });
 });
 
 test('a known harm excuses only its own seed and kind, and only against staying put', () => {

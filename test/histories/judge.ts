@@ -145,8 +145,10 @@ function worstOf(verdicts: readonly Verdict[]): Verdict {
 const isNearlyFaultless = (play: Play): boolean =>
   wholeCostMs(play, []) <= SPREAD_MS && !play.clients.some(isDownAtEnd);
 
+export type SitePlayer = Pick<Contender, 'name' | 'play'>;
+
 /** Further timings are played only to confirm that a history is worse. */
-export async function judgeHistory(history: History, candidate: Contender, reference: Contender): Promise<Verdict> {
+export async function judgeHistory(history: History, candidate: SitePlayer, reference: SitePlayer): Promise<Verdict> {
   const accepted = tradeOffsAgainst(reference.name);
   const judgeWith = async (timingSeed: number): Promise<Verdict> => {
     const played = await candidate.play(history, timingSeed);

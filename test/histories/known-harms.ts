@@ -51,6 +51,6 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
 ];
 
 /** Nothing is excused against a release, so a listed history still reveals a regression. */
-export function findKnownHarm(seed: number, kind: HarmKind, reference: ContenderName): KnownHarm | undefined {
+export function findKnownHarm(seed: number, kind: string, reference: ContenderName): KnownHarm | undefined {
   return reference === 'staying-put' ? KNOWN_HARMS.find((it) => it.seed === seed && it.kind === kind) : undefined;
 }

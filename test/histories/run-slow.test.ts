@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseScenario } from '../../src/simulation/load.js';
@@ -16,9 +16,9 @@ function run(...args: string[]) {
 
 const withReleases = test.skipIf(whyReleasesUnavailable());
 
-withReleases('a few histories are no worse than with the last release, or than staying put', () => {
+withReleases('a few histories of each family are no worse than with the last release, or than staying put', () => {
   const { status, stdout, stderr } = run('--seeds', '1..4');
-  expect(stdout + stderr).toMatch(/^Played 4 histories: /);
+  expect(stdout + stderr).toMatch(/^Played 12 histories: /);
   expect(status).toBe(0);
 });
 
@@ -32,18 +32,62 @@ withReleases.each([
   { candidate: 'unreachable-waits-longer', against: '0.10.0', seed: 146430305, kind: 'moved-to-worse-node' },
 ])('the judge finds and saves $kind with $candidate', { tags: 'release' }, ({ candidate, against, seed, kind }) => {
   const out = directoryForTest('histories');
-  const { status, stdout } = run('--seeds', String(seed), '--candidate', candidate, '--against', against, '--out', out);
+  const versions = ['--candidate', candidate, '--against', against];
+  const { status, stdout } = run('--family', 'faults', '--seeds', String(seed), ...versions, '--out', out);
   expect(stdout).toContain(`seed ${seed}: ${kind},`);
   expect(status).toBe(1);
-  const file = join(out, `history-${seed}-${against}.yaml`);
+  const file = join(out, `faults-${seed}-${against}.yaml`);
   expect(parseScenario(readFileSync(file, 'utf8'), file).steps).not.toEqual([]);
 });
+
+withReleases.each([
+  {
+    what: "the restarts of a chain's database",
+    family: 'groups',
+    seed: 1,
+    against: '0.10.0',
+    kind: 'database-restarts',
+  },
+  {
+    what: "a chain's restarts in a long history",
+    family: 'groups',
+    seed: 21,
+    against: '0.10.0',
+    kind: 'database-restarts',
+  },
+  {
+    what: 'the restart after a pull of 1.8 s',
+    family: 'pulls',
+    seed: 13,
+    against: 'staying-put',
+    kind: 'no-node-serves',
+  },
+  {
+    what: 'the restart after a short outage of the switch',
+    family: 'pulls',
+    seed: 1,
+    against: 'staying-put',
+    kind: 'no-node-serves',
+  },
+])(
+  'the judge finds $what with 0.11.0, but not with this version',
+  { tags: 'release' },
+  ({ family, seed, against, kind }) => {
+    const history = ['--family', family, '--seeds', String(seed), '--against', against];
+    const out = directoryForTest('histories');
+    const released = run(...history, '--candidate', '0.11.0', '--out', out);
+    expect(released.stdout).toContain(`${family}, seed ${seed}: ${kind},`);
+    expect(released.status).toBe(1);
+    expect(readdirSync(out)).toHaveLength(1);
+    expect(run(...history).status).toBe(0);
+  },
+);
 
 withReleases.each(KNOWN_HARMS)(
   'history $seed still has its known harm, and is no worse than with the last release',
   { tags: 'release' },
   ({ seed }) => {
-    const { status, stdout } = run('--seeds', String(seed));
+    const { status, stdout } = run('--family', 'faults', '--seeds', String(seed));
     expect(stdout).toContain(`1 no-worse against ${RELEASES.at(-1)}, 1 known-harm against staying-put.`);
     expect(status).toBe(0);
   },
@@ -51,6 +95,7 @@ withReleases.each(KNOWN_HARMS)(
 
 test.each([
   { args: ['--seeds', '9..1'], message: 'a rising range' },
+  { args: ['--family', 'pull'], message: 'is not a family' },
   { args: ['--against', '0.0.1'], message: 'is not a version' },
 ])('$args is a usage error', ({ args, message }) => {
   const { status, stderr } = run(...args);

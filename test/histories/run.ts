@@ -3,27 +3,23 @@
  * candidate serves its clients worse. It exits with code 1 if there is one that is not a known harm, and with code 2 for a
  * usage error.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { stringify } from 'yaml';
 import { RELEASES } from '../release.js';
-import { buildContender, CONTENDER_NAMES, type Contender, type ContenderName } from './contenders.js';
-import { generateHistory } from './generate.js';
-import { describeFaults, scenarioOf, type History } from './history.js';
-import { judgeHistory, TIMING_SEEDS, type Verdict } from './judge.js';
+import { FAMILIES, type Family } from './comparisons.js';
+import { buildContender, CONTENDER_NAMES, type ContenderName } from './contenders.js';
 import { findKnownHarm } from './known-harms.js';
-import { shortenHistory } from './shorten.js';
 
 const USAGE =
-  'usage: npm run histories -- [--seeds SEED|FIRST..[LAST]] [--candidate VERSION] [--against VERSION]... [--out DIRECTORY]';
+  'usage: npm run histories -- [--seeds SEED|FIRST..[LAST]] [--family NAME]... [--candidate VERSION] [--against VERSION]... [--out DIRECTORY]';
+const FAMILY_NAMES = Object.keys(FAMILIES) as Family[];
 const PROGRESS_EVERY = 25;
-
-type Harm = Extract<Verdict, { is: 'worse' }>;
 
 interface Options {
   first: number;
   last: number;
+  families: Family[];
   candidate: ContenderName;
   references: ContenderName[];
   out: string | undefined;
@@ -32,6 +28,12 @@ interface Options {
 function parseContender(text: string): ContenderName {
   const name = CONTENDER_NAMES.find((it) => it === text);
   if (name === undefined) throw new Error(`"${text}" is not a version. Use one of ${CONTENDER_NAMES.join(', ')}.`);
+  return name;
+}
+
+function parseFamily(text: string): Family {
+  const name = FAMILY_NAMES.find((it) => it === text);
+  if (name === undefined) throw new Error(`"${text}" is not a family. Use one of ${FAMILY_NAMES.join(', ')}.`);
   return name;
 }
 
@@ -47,37 +49,24 @@ function parseOptions(): Options {
     const { values } = parseArgs({
       options: {
         seeds: { type: 'string', default: '1..100' },
+        family: { type: 'string', multiple: true, default: FAMILY_NAMES },
         candidate: { type: 'string', default: 'current' },
         against: { type: 'string', multiple: true, default: [RELEASES.at(-1)!, 'staying-put'] },
         out: { type: 'string' },
       },
     });
-    const { seeds, candidate, against, out } = values;
-    return { ...parseSeeds(seeds), candidate: parseContender(candidate), references: against.map(parseContender), out };
+    const { seeds, family, candidate, against, out } = values;
+    return {
+      ...parseSeeds(seeds),
+      families: family.map(parseFamily),
+      candidate: parseContender(candidate),
+      references: against.map(parseContender),
+      out,
+    };
   } catch (error) {
     console.error(`histories: ${(error as Error).message}\n${USAGE}`);
     return process.exit(2);
   }
-}
-
-function describeHarm({ kind, candidateMs, referenceMs, endsDown }: Harm, reference: Contender): string {
-  return `${kind}, with ${candidateMs} ms of downtime against ${referenceMs} ms for ${reference.name}${endsDown ? ', and down at the end' : ''}`;
-}
-
-async function saveShortened(history: History, found: Harm, reference: Contender, directory: string): Promise<void> {
-  console.log('  Shortening the history.');
-  let harm = found;
-  const shortest = await shortenHistory(history, async (simpler) => {
-    const verdict = await judgeHistory(simpler, candidate, reference);
-    if (verdict.is !== 'worse' || verdict.kind !== found.kind) return false;
-    harm = verdict;
-    return true;
-  });
-  const file = join(directory, `history-${history.seed}-${reference.name}.yaml`);
-  const scenario = stringify(scenarioOf(shortest, TIMING_SEEDS[0]!), { aliasDuplicateObjects: false });
-  mkdirSync(directory, { recursive: true });
-  writeFileSync(file, `# The result of ${candidate.name} is ${describeHarm(harm, reference)}.\n${scenario}`);
-  console.log(`  ${file} needs only: ${describeFaults(shortest)}`);
 }
 
 const options = parseOptions();
@@ -89,21 +78,29 @@ function printCounts(played: number): void {
   console.log(`Played ${played} histories: ${[...counts].map(([what, count]) => `${count} ${what}`).join(', ')}.`);
 }
 
-for (let seed = options.first; seed <= options.last; seed++) {
-  const history = generateHistory(seed);
+async function compareSeed(family: Family, seed: number): Promise<void> {
+  const compare = FAMILIES[family](seed);
   for (const reference of references) {
-    const verdict = await judgeHistory(history, candidate, reference);
-    const known = verdict.is === 'worse' ? findKnownHarm(seed, verdict.kind, reference.name) : undefined;
-    for (const outcome of verdict.is === 'trade-off' ? verdict.kinds : [known ? 'known-harm' : verdict.is]) {
+    const finding = await compare({ candidate, reference });
+    const isListable = finding.is === 'worse' && family === 'faults';
+    const known = isListable ? findKnownHarm(seed, finding.kind, reference.name) : undefined;
+    for (const outcome of finding.is === 'trade-off' ? finding.kinds : [known ? 'known-harm' : finding.is]) {
       const what = `${outcome} against ${reference.name}`;
       counts.set(what, (counts.get(what) ?? 0) + 1);
     }
-    if (verdict.is !== 'worse') continue;
-    console.log(`seed ${seed}: ${describeHarm(verdict, reference)}: ${describeFaults(history)}`);
+    if (finding.is !== 'worse') continue;
+    console.log(`${family}, seed ${seed}: ${finding.description}`);
     if (known === undefined) process.exitCode = 1;
     else console.log(`  This harm is known. ${known.cause}`);
-    if (options.out !== undefined) await saveShortened(history, verdict, reference, options.out);
+    if (options.out === undefined) continue;
+    console.log('  Shortening the history.');
+    mkdirSync(options.out, { recursive: true });
+    console.log(`  ${await finding.save(join(options.out, `${family}-${seed}-${reference.name}`))}`);
   }
-  const played = seed - options.first + 1;
-  if (played % PROGRESS_EVERY === 0 || seed === options.last) printCounts(played);
+}
+
+for (let seed = options.first; seed <= options.last; seed++) {
+  for (const family of options.families) await compareSeed(family, seed);
+  const seeds = seed - options.first + 1;
+  if (seeds % PROGRESS_EVERY === 0 || seed === options.last) printCounts(seeds * options.families.length);
 }

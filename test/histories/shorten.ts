@@ -1,5 +1,6 @@
 /** Removes the faults and the settings that a history does not need in order to be worse. */
 import type { Site } from '../matrix/sites.js';
+import type { GroupHistory } from './groups/history.js';
 import type { History } from './history.js';
 
 function withoutKey<T extends object>(object: T, key: string): T {
@@ -26,13 +27,28 @@ function simplerHistories(history: History): History[] {
   ];
 }
 
-export async function shortenHistory(history: History, isWorse: (it: History) => Promise<boolean>): Promise<History> {
+function withFewerEvents(history: GroupHistory): GroupHistory[] {
+  return history.events.map((_, i) => ({ ...history, events: history.events.toSpliced(i, 1) }));
+}
+
+async function shorten<H>(history: H, simplify: (it: H) => H[], isWorse: (it: H) => Promise<boolean>): Promise<H> {
   let shortest = history;
   // A successful step removes its own entry from the list, so the same index then names the next one.
-  for (let i = 0; i < simplerHistories(shortest).length;) {
-    const simpler = simplerHistories(shortest)[i]!;
+  for (let i = 0; i < simplify(shortest).length;) {
+    const simpler = simplify(shortest)[i]!;
     if (await isWorse(simpler)) shortest = simpler;
     else i++;
   }
   return shortest;
+}
+
+export function shortenHistory(history: History, isWorse: (it: History) => Promise<boolean>): Promise<History> {
+  return shorten(history, simplerHistories, isWorse);
+}
+
+export function shortenGroupHistory(
+  history: GroupHistory,
+  isWorse: (it: GroupHistory) => Promise<boolean>,
+): Promise<GroupHistory> {
+  return shorten(history, withFewerEvents, isWorse);
 }

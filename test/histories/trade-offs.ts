@@ -6,8 +6,8 @@ import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
 import { packageVersion } from '../../src/config/version.js';
 import type { Ms } from '../../src/core/input.js';
 import { isOlderVersion } from '../../src/host/platform.js';
-import { clip, type Period } from '../../src/simulation/downtime/periods.js';
-import { isGateway, SWITCHES } from '../matrix/sites.js';
+import { clip, lengthOf, type Period } from '../../src/simulation/downtime/periods.js';
+import { isGateway, nodesOf, SWITCHES } from '../matrix/sites.js';
 import { RELEASES } from '../release.js';
 import type { ContenderName } from './contenders.js';
 import type { History, TimedFault } from './history.js';
@@ -171,6 +171,42 @@ function staysOnLessLossyNodes({ history, candidate }: Comparison): Period[] {
   });
 }
 
+/** No outage that is short, in the sense of the trade-offs below, lasts longer than this. */
+const SHORT_OUTAGE_MS: Ms = 3000;
+
+/** Returns the periods in which a node's cable to the clients has no carrier. */
+function cableOutages({ faults }: History, node: string): Period[] {
+  return faults.flatMap(({ text, fromMs, repairedMs = Infinity }) => {
+    if (text === `cut ${node}.eth0`) return [{ fromMs, toMs: repairedMs }];
+    if (!text.startsWith(`flap ${node}.eth0 `)) return [];
+    const [downMs = 0, upMs = 0, times = 0] = text
+      .split(' ')
+      .slice(2)
+      .map((it) => Number.parseInt(it));
+    const starts = Array.from({ length: times }, (_, i) => fromMs + i * (downMs + upMs));
+    return starts.map((atMs) => ({ fromMs: atMs, toMs: atMs + downMs }));
+  });
+}
+
+/** Returns the second outage of a node's only cable, if it is short and only the candidate has stayed for it. */
+function secondOutages({ history, candidate, reference }: Comparison): Period[] {
+  if (history.site.nics.length > 1) return [];
+  return nodesOf(history.site).flatMap((node) =>
+    cableOutages(history, node)
+      .slice(1, 2)
+      .filter((outage) => lengthOf(outage) <= SHORT_OUTAGE_MS)
+      .filter(({ fromMs }) => nodeAt(candidate, fromMs) === node && nodeAt(reference, fromMs) !== node),
+  );
+}
+
+function endsOfShortSwitchOutages({ history }: Comparison): Period[] {
+  return history.faults.flatMap(({ text, fromMs, repairedMs = Infinity }) =>
+    text === `switch-off ${SWITCHES.eth0}` && repairedMs - fromMs <= SHORT_OUTAGE_MS
+      ? { fromMs: repairedMs, toMs: Infinity }
+      : [],
+  );
+}
+
 /** A trade-off with this bound excuses the resets and restarts of a move, but no downtime. */
 const ONLY_DISRUPTION: Ms = 0;
 
@@ -252,14 +288,32 @@ export const TRADE_OFFS = {
     boundMs: Infinity,
     find: staysOnSecondBlockedNode,
   },
+  'first-pull-forgiven': {
+    reason: 'One short pull does not show that a cable flaps, so a package leaves such a cable one outage later.',
+    introducedIn: '0.12.0',
+    boundMs: SHORT_OUTAGE_MS,
+    find: secondOutages,
+  },
+  'switch-return-unannounced': {
+    reason:
+      "A package that has stayed does not announce its addresses, because a bouncing plug would exceed a switch's ARP limit.",
+    introducedIn: '0.12.0',
+    boundMs: 600,
+    find: endsOfShortSwitchOutages,
+  },
 } satisfies Record<string, TradeOff>;
 
 export type TradeOffKind = keyof typeof TRADE_OFFS;
 
 /** A release already pays for the trade-offs that it has, so against it they could only hide a regression. */
-export function tradeOffsAgainst(reference: ContenderName): TradeOffKind[] {
-  const kinds = Object.keys(TRADE_OFFS) as TradeOffKind[];
+export function acceptedAgainst<Kind extends string>(
+  reference: ContenderName,
+  tradeOffs: Record<Kind, Pick<TradeOff, 'introducedIn'>>,
+): Kind[] {
+  const kinds = Object.keys(tradeOffs) as Kind[];
   if (reference === 'staying-put') return kinds;
   const version = RELEASES.find((release) => release === reference) ?? packageVersion();
-  return kinds.filter((kind) => isOlderVersion(version, TRADE_OFFS[kind].introducedIn));
+  return kinds.filter((kind) => isOlderVersion(version, tradeOffs[kind].introducedIn));
 }
+
+export const tradeOffsAgainst = (reference: ContenderName): TradeOffKind[] => acceptedAgainst(reference, TRADE_OFFS);
