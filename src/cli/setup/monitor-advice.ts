@@ -4,6 +4,7 @@ import { warnUnsupportedSizes } from '../../config/rules/size-limits.js';
 import { checkFailureDetectable } from '../../config/rules/warnings.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { hasStandby } from '../../core/takeover/host/involvement.js';
 import type { PauseCause } from '../../host/pause-cause.js';
 import { joinWithAnd } from '../../render/text/words.js';
@@ -34,7 +35,8 @@ export interface NewMonitorNode {
 
 export function notesOnMonitorNode({ cluster, node, survey, wantsStandby, pauseCause }: NewMonitorNode): string[] {
   const self = cluster.nodes.find(({ name }) => name === node)!;
-  const notes = [...adviseOnSpares(self, survey), ...notesOnTargets(cluster, self)];
+  const bridged = self.nets.filter(({ net }) => !isRoutedNet(cluster, net));
+  const notes = [...adviseOnSpares({ ...self, nets: bridged }, survey), ...notesOnTargets(cluster, self)];
   if (wantsStandby && !hasStandby(self))
     notes.push(`--standby has no effect, because ${node} has no spare interface that reaches one of its networks`);
   if (cluster.nodes.length > NODES_WITHOUT_CALM_MAX) notes.push(...notesOnManyNodes(cluster));

@@ -110,3 +110,31 @@ describe.skipIf(!asRoot)('a link monitor (needs root)', { timeout: 200_000 }, ()
     await servers.fail('beta', 'baton init --monitor', 'with packages');
   });
 });
+
+describe.skipIf(!asRoot)('a link monitor in two subnets (needs root)', { timeout: 200_000 }, () => {
+  let servers: Servers;
+
+  beforeAll(() => {
+    servers = new Servers('subnets', '10.77.0.254');
+    const { lan, spaces } = servers;
+    lan.run('sysctl', '-qw', 'net.ipv4.ip_forward=1');
+    lan.ip('link set beta nomaster');
+    lan.ip('address add 10.78.0.254/24 dev beta');
+    spaces.alpha.ip('address del fd77::1/64 dev eth0');
+    spaces.beta.ip('address flush dev eth0');
+    spaces.beta.ip('address add 10.78.0.2/24 dev eth0');
+    spaces.beta.ip('route add default via 10.78.0.254');
+  });
+  afterAll(() => servers.remove());
+
+  test('a host behind a router joins only with --routed, also in two attempts', async () => {
+    await servers.succeed('alpha', 'baton init --monitor');
+    const file = servers.textOf('alpha');
+    await servers.fail('beta', 'baton join alpha', /--routed net1[^]*MTU[^]*baton test/);
+    expect(servers.textOf('alpha')).toBe(file);
+    await servers.succeed('beta', 'baton join alpha --routed net1 --no-start');
+    const text = await servers.succeed('beta', 'baton join alpha --routed net1');
+    expect(text).toMatch(/pings 10\.78\.0\.254[^]*It reaches alpha on net1[^]*MTU[^]*baton test/);
+    expect(await servers.succeed('beta', 'baton test --count 2')).toContain('10.77.0.1');
+  });
+});
