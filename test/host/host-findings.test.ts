@@ -230,6 +230,36 @@ nodes:
   ]);
 });
 
+test.each([
+  { why: 'a monitor excuses it on a network with one host', isRefused: false },
+  {
+    why: 'a second host on the network proves a real duplicate',
+    gamma: ', nat: { primary: eth1, address: 10.0.2.16/24 }',
+    isRefused: true,
+  },
+  {
+    why: 'a cluster with packages excuses nothing',
+    packages: 'packages: { vip: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: lan }] } }',
+    isRefused: true,
+  },
+])('the same address behind a NAT: $why', ({ gamma = '', packages = '', isRefused }) => {
+  const cluster = parseCluster(`cluster: rack
+key: /k
+nets: { lan: { heartbeat: public }, nat: { heartbeat: public } }
+nodes:
+  alpha: { lan: { primary: eth0, address: 10.77.0.1/24 } }
+  beta: { lan: { primary: eth0, address: 10.77.0.2/24 }, nat: { primary: eth1, address: 10.0.2.15/24 } }
+  gamma: { lan: { primary: eth0, address: 10.77.0.3/24 }${gamma} }
+${packages}
+`);
+  const host = parseHostNics([
+    nic(2, 'eth0', { addr_info: [inet('10.77.0.1')] }),
+    nic(3, 'eth1', { addr_info: [inet('10.0.2.15')] }),
+  ]);
+  const found = checkHostInterfaces(cluster, cluster.nodes[0]!, host).map(({ what }) => what);
+  expect(found).toEqual(isRefused ? ['other-node'] : []);
+});
+
 test('DHCP is accepted on a NIC without a standby NIC, because its addresses never move', () => {
   const cluster = parseCluster(`cluster: lone
 key: /k
