@@ -48,3 +48,19 @@ test('the bar of a young history begins with its first period', () => {
   expect(titles).toMatch(/ last 6 min$/);
   expect(row).toMatch(/ _\._$/);
 });
+
+test.each([
+  { why: 'the receiver could not report for a minute', missingMs: MINUTE_MS, peak: 1, shown: '. . .' },
+  { why: 'the path has no record of that period', missingMs: HOUR_MS, peak: 1, shown: '. . .' },
+  { why: 'the receiver reported over another network', missingMs: 0, peak: 1, shown: '0% 0% _' },
+  { why: 'a gap without a dead path is a host that joined later', missingMs: MINUTE_MS, peak: 0.2, shown: '0% 0% _' },
+])('the opposite of a faulty path shows "$shown" if $why', ({ missingMs, peak, shown }) => {
+  const measured = missingMs === HOUR_MS ? [] : [{ ...hour(0, 0), spanMs: HOUR_MS - missingMs }];
+  const paths = [
+    { from: PATH.to, to: PATH.from, points: [hour(1, 0), hour(0, peak)] },
+    { ...PATH, points: [hour(1, 0), ...measured] },
+  ];
+  const cells = linkHistoryText({ until: 0, paths }, noColors)[2]!.split(/ {2,}/);
+  expect(cells.slice(0, 2)).toEqual([PATH.from, PATH.to]);
+  expect([cells[2], cells[3], cells.at(-1)!.at(-1)].join(' ')).toBe(shown);
+});
