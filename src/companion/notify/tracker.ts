@@ -10,6 +10,7 @@ import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/
 import { hasNodeAlarm, isOutageOver, networksDown, type OutageProof } from '../../render/alarm/service-state.js';
 import { traitsOf } from '../../render/diagnosis/fact.js';
 import { knownNics } from '../../render/diagnosis/interface-findings.js';
+import { measuredPaths, pathKey } from '../../render/measured-paths.js';
 import { nicKey, type Condition } from './conditions.js';
 
 /** A condition, with its history. Its times are on the daemon's clock. */
@@ -27,6 +28,8 @@ export interface Problem extends Condition {
   /** Since when it has had its severity. The time begins anew when its cause ends, because it is likely to end too. */
   severitySince: Ms;
   goneAt: Ms | null;
+  /** The last time at which its faulty paths were dead. */
+  deadAt?: Ms;
 }
 
 /** Says which node was to send a message, and at what wall clock time. */
@@ -48,6 +51,8 @@ const DELIVERY_DEADLINE_MS = 45_000;
 const STATUS_SKEW_MS = 600;
 /** When its network returns, a node needs this time to find the others. An election takes less. */
 const RECONNECTS_MS = 5000;
+/** When dead paths return, baton needs this time to find that they are still lossy or slow. */
+const REMEASURES_MS = 15_000;
 
 /**
  * Returns the coordinator or, if there is none, the first by name of the nodes that reach each other. A node that is
@@ -152,6 +157,7 @@ export class ProblemTracker {
       ...condition,
       since: known?.since ?? condition.since ?? now,
       proof: condition.proof ?? known?.proof,
+      faultyPaths: condition.faultyPaths ?? known?.faultyPaths,
       phase: isPresent ? 'present' : 'pending',
       hasBegun: isPresent || known?.hasBegun === true,
       seenAt,
@@ -162,11 +168,24 @@ export class ProblemTracker {
 
   #miss(problem: Problem): void {
     const { now } = this.status;
-    problem.goneAt = this.#isRepaired(problem) ? (problem.goneAt ?? now) : null;
+    if (this.#havePathsDied(problem)) problem.deadAt = now;
+    const isMeasured = now - (problem.deadAt ?? -Infinity) >= REMEASURES_MS;
+    problem.goneAt = isMeasured && this.#isRepaired(problem) ? (problem.goneAt ?? now) : null;
     const isStartingUp = problem.seenAt > now && now - this.#startedAt! < STARTUP_SETTLE_PERIODS * this.settlesMs;
     const hasSettled = now - (problem.goneAt ?? now) >= this.settlesMs && !isStartingUp;
     problem.phase = hasSettled || !problem.hasBegun ? 'ended' : 'unseen';
     if (problem.phase === 'ended') this.#problems.delete(problem.key);
+  }
+
+  /** The alarm about lossy or slow paths also ends when they die, which is no repair. */
+  #havePathsDied({ faultyPaths }: Problem): boolean {
+    if (faultyPaths === undefined) return false;
+    const keys = new Set(faultyPaths);
+    const paths = measuredPaths(this.status);
+    const known = paths.filter((path) => keys.has(pathKey(path)));
+    if (known.length > 0) return known.every(({ state }) => state === 'dead');
+    // Only the receiver knows the state of a path, so one that is dead in both directions shows in the opposite one.
+    return paths.some(({ from, to, state }) => state === 'dead' && keys.has(pathKey({ from: to, to: from })));
   }
 
   /** A node without a coordinator may be the one that is cut off, so its view of the other nodes means nothing. */
