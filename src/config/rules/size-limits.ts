@@ -33,7 +33,7 @@ export function checkPackageCount({ packages }: Cluster): ConfigFinding[] {
 }
 
 /** Real daemons have run with these sizes. docs/reference/limits.md#cluster-size says in which test. */
-const SUPPORTED = { nodes: 8, packages: 50, addresses: 500, nets: 25, nics: 100 };
+const SUPPORTED = { nodes: 8, monitorNodes: 24, packages: 50, addresses: 500, nets: 25, nics: 100 };
 
 function warnAbove(supported: number, count: number, what: string, path: ConfigKeyPath): ConfigFinding[] {
   const text = `${count} ${what} are more than the ${supported} that baton supports; it accepts them, but test this cluster under load before you rely on it`;
@@ -43,7 +43,7 @@ function warnAbove(supported: number, count: number, what: string, path: ConfigK
 export function warnUnsupportedSizes({ nodes, nets, packages }: Cluster): ConfigFinding[] {
   const addresses = packages.flatMap(({ resources }) => resources.filter(({ kind }) => kind === 'address'));
   return [
-    ...warnAbove(SUPPORTED.nodes, nodes.length, 'nodes', ['nodes']),
+    ...warnAbove(packages.length > 0 ? SUPPORTED.nodes : SUPPORTED.monitorNodes, nodes.length, 'nodes', ['nodes']),
     // `checkPackageCount` reports a number beyond the limit.
     ...(packages.length > PACKAGES_MAX ? [] : warnAbove(SUPPORTED.packages, packages.length, 'packages', ['packages'])),
     ...warnAbove(SUPPORTED.addresses, addresses.length, 'virtual IPs', ['packages']),

@@ -46,7 +46,8 @@ test.each([
   { hosts: 2, notes: [/cannot tell which one has failed/] },
   { hosts: 5, notes: [] },
   { hosts: 6, notes: [/timing: calm/] },
-  { hosts: 9, notes: [/more than the 8 that baton supports/, /timing: calm/] },
+  { hosts: 24, notes: [/timing: calm/] },
+  { hosts: 25, notes: [/more than the 24 that baton supports/, /timing: calm/] },
 ])('host number $hosts gets the notes $notes', ({ hosts, notes }) => {
   const [first, ...others] = Array.from({ length: hosts }, (_, i) => surveyOf(`10.77.0.${i + 1}`));
   expect(monitorOf(first!, ...others).notes).toEqual(notes.map((it): unknown => expect.stringMatching(it)));

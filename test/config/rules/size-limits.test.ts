@@ -6,7 +6,15 @@ import { isErrorForCheck, type LocatedConfigProblem } from '../../../src/config/
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
-function warningsFor({ nodes = 3, packages = 1, addresses = 1, nets = 1, nics = 1 }): LocatedConfigProblem[] {
+/** `hosts` asks for a link monitor. */
+function warningsFor({
+  hosts = 0,
+  nodes = hosts || 3,
+  packages = hosts > 0 ? 0 : 1,
+  addresses = 1,
+  nets = 1,
+  nics = 1,
+}): LocatedConfigProblem[] {
   const netsOfNode = (node: number): object =>
     Object.fromEntries(
       times(nets, (net) => {
@@ -19,7 +27,7 @@ function warningsFor({ nodes = 3, packages = 1, addresses = 1, nets = 1, nics = 
   const file = {
     cluster: 'shop',
     key: '/etc/baton/cluster.key',
-    quorum: { arbiter: { baton: { address: '10.200.0.9' } } },
+    ...(packages > 0 && { quorum: { arbiter: { baton: { address: '10.200.0.9' } } } }),
     nets: Object.fromEntries(times(nets, (net) => [`net${net}`, { heartbeat: 'public', announceRate: 10 }])),
     nodes: Object.fromEntries(times(nodes, (node) => [`node${node}`, netsOfNode(node)])),
     packages: Object.fromEntries(
@@ -31,6 +39,7 @@ function warningsFor({ nodes = 3, packages = 1, addresses = 1, nets = 1, nics = 
 
 test.each([
   ['nodes', 'Nodes', 'nodes'],
+  ['hosts', 'Hosts of a link monitor', 'nodes'],
   ['packages', 'Packages', 'packages'],
   ['addresses', 'Virtual IPs', 'packages'],
   ['nets', 'Networks', 'nets'],
