@@ -14,11 +14,11 @@ import { isReplayed, markReceived } from '../sessions/replay.js';
 import { countDroppedInput, NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
 import { loadLevels, loadOnPath } from './load.js';
-import { digestTag, limitsOf } from './matrix.js';
+import { digestTag, limitsOf, rowOfReport } from './matrix.js';
 import { multicastViewFor } from './multicast.js';
 import { startTest, updateProbeRate } from './rate.js';
 import { closeSampleIfDue, countLateProbe, countProbe, newReception, recordRoundTrip } from './reception.js';
-import type { Reception, RemoteRow } from './state.js';
+import type { Reception } from './state.js';
 
 /** A path that has lost this many probes beyond the tolerated rate is tested without regard to the pause. */
 const URGENT_SCORE = 3;
@@ -121,19 +121,15 @@ function storeRow(
   of: string,
   report: QualityReport,
 ): void {
-  const { digest, entries, multicast: _, ...findings } = report;
-  if (digest !== digestTag(env.cluster)) return;
+  if (report.digest !== digestTag(env.cluster)) return;
   const quality = netQualityOf(state, net);
-  if (findings.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };
-  const paths: RemoteRow['paths'] = {};
+  if (report.isAvoided && quality.rows[of]?.isAvoided === false) quality.lastLeft = { nic: of, at: now };
+  const row = rowOfReport(state.nets[net]!, report, now);
   const { at: before = NEVER, senders = {} } = quality.rows[of] ?? {};
   const oldestListed = now - 2 * limitsOf(env, net).pace.outageMs;
-  for (const { member, measured } of entries) {
-    const from = state.nets[net]!.members[member]?.key;
-    if (from === undefined) continue;
-    paths[from] = measured;
+  for (const [from, measured] of Object.entries(row.paths)) {
     if (senders[from]?.total.sent !== measured.total.sent)
       senders[from] = { total: measured.total, heardAfter: Math.max(before, oldestListed) };
   }
-  quality.rows[of] = { ...findings, at: now, paths, senders };
+  quality.rows[of] = { ...row, senders };
 }
