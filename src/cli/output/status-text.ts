@@ -18,6 +18,7 @@ import { configStatusText } from './config-status-text.js';
 import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
+import { mergeSilentNodes } from './silent-nodes.js';
 import { verdictText } from './verdict-text.js';
 import { keyRotationText } from './keys-text.js';
 import { bondPortText, nicHealthText, readinessText } from '../../render/text/links-text.js';
@@ -162,7 +163,7 @@ export function statusText(daemon: DaemonStatus, paint: Colorizer, options: Stat
   if (daemon.status.packages.length === 0) return monitorText(daemon, paint, options);
   if (height && width) return screenText(daemon, paint, { width, height, isVerbose, omitsProblems });
   const { status } = daemon;
-  const problems = diagnose(status);
+  const problems = mergeSilentNodes(status, diagnose(status));
   const ignored = ignoredFramesText(status, paint);
   return [
     ...(problems.length === 0 && !daemon.shadow ? verdictText(status, paint) : []),
@@ -184,7 +185,7 @@ function monitorText(daemon: DaemonStatus, paint: Colorizer, options: StatusText
   const { height, isVerbose = false, omitsProblems = false } = options;
   const width = options.width || LINE_WIDTH;
   const { status, shadow } = daemon;
-  const problems = diagnose(status);
+  const problems = mergeSilentNodes(status, diagnose(status));
   const prose = (lines: readonly string[]): string[] => lines.flatMap((line) => wrapProse('', line, width));
   const body = joinSections([
     hostTable(status, paint, width),
@@ -216,7 +217,7 @@ type Omission = (typeof OMISSIONS)[number];
 
 function screenText(daemon: DaemonStatus, paint: Colorizer, screen: Required<StatusTextOptions>): string[] {
   const { width, height, isVerbose, omitsProblems } = screen;
-  const problems = diagnose(daemon.status);
+  const problems = mergeSilentNodes(daemon.status, diagnose(daemon.status));
   const verdict = problems.length === 0 && !daemon.shadow ? verdictText(daemon.status, paint, width) : [];
   const top = [...verdict, ...(omitsProblems ? [] : problemsText(problems, paint, width, isVerbose))];
   const textWithout = (omitted: readonly Omission[]): string[] => {

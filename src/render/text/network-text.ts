@@ -2,6 +2,7 @@
 import type { NodeStatus } from '../../core/status.js';
 import { describeAlarms } from '../alarm/describe.js';
 import { configuredNics } from '../host-nics.js';
+import { coverageOf, describeCoverage } from '../path-coverage.js';
 import type { Colorizer } from './colors.js';
 import { summarizeFaults } from './fault-summary.js';
 import { hostTable } from './host-table.js';
@@ -34,5 +35,7 @@ function networkVerdict(net: string, status: NodeStatus, paint: Colorizer): stri
   const paths = quality?.paths.length ?? 0;
   const claim = `Network ${net} is up${paths > 0 ? `, with ${pluralize(paths, 'working path')}` : ''}`;
   const caveat = quality ? lossCaveat({ quality }) : null;
-  return caveat === null ? [paint.good(`${claim}.`)] : wrapWords(`${claim}, but ${caveat}.`).map(paint.warn);
+  const verdict = caveat === null ? [paint.good(`${claim}.`)] : wrapWords(`${claim}, but ${caveat}.`).map(paint.warn);
+  const coverage = describeCoverage([coverageOf(status, own)]);
+  return coverage === null ? verdict : [...verdict, coverage];
 }

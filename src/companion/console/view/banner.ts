@@ -2,6 +2,7 @@
 import { catalogEntry } from '../../../render/alarm/catalog.js';
 import { fixSentence } from '../../../render/alarm/fix.js';
 import { servicesSummary, type ServiceState } from '../../../render/alarm/service-state.js';
+import { describeCongestion } from '../../../render/text/loss-findings.js';
 import { pluralize } from '../../../render/text/words.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
@@ -55,6 +56,8 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
       summary: 'baton raises an alarm if it is confirmed.',
       problems: [],
     };
+  const congestion = isLinkMonitor(snapshot.cluster) ? describeCongestion(status) : null;
+  if (congestion !== null) return { tone: 'quiet', text: 'Congestion', summary: congestion, problems: [] };
   const stopped = [...services.filter(({ state }) => state === 'stopped').map(({ name }) => name), ...status.halted];
   const summary =
     stopped.length === 0
