@@ -16,7 +16,7 @@ import { findBlocker } from '../candidates/eligibility.js';
 import * as membership from '../../membership/member.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
 import { whyDisabledByFailure, mustDisableFailedPackage, findIncompleteStop } from '../policies/failed-programs.js';
-import { describeUnrelayedMoves } from '../planned-moves/unrelayed-moves.js';
+import { describeUnrelayedMoves, noteSourceObstacle } from '../planned-moves/unrelayed-moves.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { lockOrMaintenanceRefusal } from './lock-requests.js';
 import { maxMoveDelayByListenersMs } from '../planned-moves/listeners.js';
@@ -161,6 +161,7 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
       Object.assign(task, { text, targets, awaits });
       const warnings = describeMissingListeners(snapshot, task, planned.plan);
       if (warnings.length > 0) task.listenerWarnings = warnings;
+      noteSourceObstacle(snapshot, task);
       for (const [name, { to }] of Object.entries(targets)) context.state.requestedNodes[name] = to;
       beginning.orders = orders;
       beginning.tasks.push(task);

@@ -129,3 +129,24 @@ test('a network with relay: false gets neither test frames nor a relay', async (
   expect(one.lab.currentOwner(VIP)).toBe('beta');
   expect([...one.frames, ...one.relayEvents()]).toEqual([]);
 });
+
+test.each([
+  { why: 'a plain virtual IP', web: {}, reasons: [] },
+  {
+    why: 'a MAC address',
+    web: { resources: [{ ...addressResource(100), mac: '02:00:00:00:01:00' }] },
+    reasons: ['a virtual IP of the package has its own MAC address'],
+  },
+])('with $why, the answer to a move gives the reasons $reasons', async ({ web, reasons }) => {
+  const { stdout } = await (await cluster(web)).move('beta');
+  const lines = reasons.map((reason) => `The move was not relayed or drained, because ${reason}`);
+  expect(stdout.trim().split('\n')).toEqual(['web is running on beta', ...lines]);
+});
+
+test('the answer to a move names a check that was failing on the source node', async () => {
+  const one = await cluster({ checks: [{ tcp: 80, every: '500ms', timeout: '200ms' }] });
+  for (const node of THREE_NODES) await one.inflict(`service-off ${node} web`);
+  await one.pass(5000);
+  const { stdout } = await one.do('gamma', 'package move web --to beta --force');
+  expect(stdout).toContain('because a health check was failing on alpha');
+});
