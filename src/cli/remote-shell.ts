@@ -18,6 +18,8 @@ const READ_PASSWORD_SCRIPT = `trap 'stty echo; echo >&2' EXIT INT; trap 'exit 1'
 const MARK = randomUUID();
 const END = `end="${MARK} $?"; echo "$end"; echo "$end" >&2`;
 const END_PATTERN = new RegExp(`${MARK} (\\d+)\\n`);
+/** How long a new connection waits for the script of a broken one. It is below the time limit of a script. */
+const ORPHAN_WAIT_S = 25;
 
 interface RemoteShellOptions {
   /** The SSH command, including its options. */
@@ -33,6 +35,10 @@ export class RemoteShell {
   #output = { stdout: '', stderr: '' };
   /** Whether no script has run yet. Later output may be the cluster key, and must never appear in an error. */
   #isLoggingIn = false;
+  /** The process ID of the remote shell. */
+  #pid = '';
+  /** The shell that was running a script when its connection broke. That script goes on. */
+  #orphanPid: string | null = null;
   #passwordLine: string | undefined;
   readonly #limits = process.stdin.isTTY ? INTERACTIVE_LIMITS : UNATTENDED_LIMITS;
 
@@ -45,7 +51,10 @@ export class RemoteShell {
   async run(script: string, input = ''): Promise<Buffer> {
     // Ctrl-C also ends ssh, and the command then needs another connection to undo its steps.
     if (this.#ssh === null) await this.#connect();
+    if (this.#orphanPid !== null) await this.#waitForOrphan(this.#orphanPid);
+    this.#orphanPid = this.#pid;
     const code = await this.#send(`printf %s ${shellQuote(input)} | sh -c ${shellQuote(script)}; ${END}`);
+    this.#orphanPid = null;
     if (code !== 0) throw this.#failure();
     return this.#read('stdout');
   }
@@ -76,6 +85,18 @@ export class RemoteShell {
     await this.#send(END);
     this.#isLoggingIn = false;
     if (this.options.sudo) await this.#becomeRoot();
+    await this.#send(`echo $$; ${END}`);
+    this.#pid = this.#read('stdout').toString().trim();
+  }
+
+  /** A step can only be undone when it has ended. A process that has ended has no `exe`, even while it is a zombie. */
+  async #waitForOrphan(pid: string): Promise<void> {
+    const hasEnded = `[ ! -e ${shellQuote(`/proc/${pid}/exe`)} ]`;
+    const wait = `n=0; until ${hasEnded} || [ $n = ${ORPHAN_WAIT_S} ]; do sleep 1; n=$((n + 1)); done`;
+    if ((await this.#send(`${wait}; ${hasEnded}; ${END}`)) !== 0)
+      throw new CommandFailure(
+        `the interrupted step is still running on ${this.host}, so its change may still become active\nTo see the result, run there: baton status`,
+      );
   }
 
   /** Only exit codes count, because sudo's messages differ between its implementations and languages. */

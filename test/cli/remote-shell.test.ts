@@ -32,6 +32,21 @@ test('a connection that breaks during a script does not reveal its output, which
   expect(message).toBe('alpha: the command ended without a message\nCopy the file.');
 });
 
+test('after a broken connection, the next script waits for the one that goes on', async () => {
+  const folder = directoryForTest('ssh');
+  const [ssh, result] = [join(folder, 'ssh'), join(folder, 'result')];
+  // As with a real ssh, the shell outlives the client, and then finds its input and output closed.
+  writeFileSync(
+    ssh,
+    '#!/bin/bash\nexport CLIENT=$$\nexec 3>&1 4>&2\nexec > >(exec cat >&3)\nexport OUT=$!\nexec 2> >(exec cat >&4)\nexport ERR=$!\nexec 3>&- 4>&-\nsh <&0 &\nwait\n',
+    { mode: 0o755 },
+  );
+  const shell = new RemoteShell('alpha', { ssh, sudo: false, withoutSsh: '' });
+  await expect(shell.run(`kill $CLIENT $OUT $ERR; sleep 0.5; echo applied > ${result}`)).rejects.toThrow('alpha');
+  expect(String(await shell.run(`cat ${result}`))).toBe('applied\n');
+  shell.close();
+});
+
 test.each([
   { line: ' ssh  -p 2222 ', words: ['ssh', '-p', '2222'] },
   { line: `ssh -o 'ProxyCommand=ssh -W "%h:%p" jump'`, words: ['ssh', '-o', 'ProxyCommand=ssh -W "%h:%p" jump'] },

@@ -97,7 +97,7 @@ async function assertIsThisHost({ self, cluster }: ServingJoin): Promise<void> {
   const missing = listed.filter((address) => !present.includes(address));
   if (missing.length === 0) return;
   throw new CommandFailure(
-    `cluster ${cluster.name} already has a node named ${self.name}, whose address ${missing[0]} is not on this host\nIf this is another server, give it a host name of its own, and retry. If it replaces that node, give it the address first.`,
+    `cluster ${cluster.name} already has a node named ${self.name}, whose address ${missing[0]} is not on this host\nIf this is another server, give it a host name of its own, or choose another node name with --node. If it replaces that node, give it the address first.`,
   );
 }
 
@@ -142,7 +142,9 @@ async function activate(
     undo.add(`${remote.config} on ${remote.host} may still list ${self.name}`, () => revert(join, plan !== null));
     await remote.shell.run(replaceFileScript(remote.config, remoteFile), text);
     log(`Added ${self.name} to ${remote.config}, here and on ${remote.host}.`);
-  }
+  } else if (needsApply)
+    // An earlier attempt has written the file, so this one has no previous version to restore.
+    undo.add(`${remote.config} on ${remote.host} may still become active`, () => throwIfInterrupted(undo));
   if (hasDiskArbiter(cluster)) {
     if (needsApply) await remote.shell.run(batonCommandLine(remote, 'arbiter', 'init'));
     await assertHostIsReady(cluster, self, log);

@@ -82,7 +82,9 @@ export function allOrNothing<T>(work: (undo: UndoList) => Promise<T>): Promise<T
       const exitCode = exitCodeForError(error);
       if (exitCode === null && (error as NodeJS.ErrnoException).errno === undefined) throw error;
       const outcome = leftovers.length === 0 ? ['Nothing was changed.'] : ['Not every step was undone.', ...leftovers];
-      throw new CommandFailure([(error as Error).message, ...outcome].join('\n'), exitCode ?? undefined);
+      // Ctrl-C also ends ssh, whose failure would give the wrong advice.
+      const reason = signal.aborted ? 'the command was interrupted' : (error as Error).message;
+      throw new CommandFailure([reason, ...outcome].join('\n'), exitCode ?? undefined);
     }
   });
 }

@@ -131,6 +131,7 @@ describe.skipIf(!asRoot)('a link monitor in two subnets (needs root)', { timeout
     await servers.succeed('alpha', 'baton init --monitor');
     const file = servers.textOf('alpha');
     await servers.fail('beta', 'baton join alpha', /--routed net1[^]*MTU[^]*baton test/);
+    await servers.fail('beta', 'baton join alpha --routed net1 --node rack_2', 'another node name with --node');
     expect(servers.textOf('alpha')).toBe(file);
     await servers.succeed('beta', 'baton join alpha --routed net1 --no-start');
     const text = await servers.succeed('beta', 'baton join alpha --routed net1');
