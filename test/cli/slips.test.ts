@@ -111,6 +111,18 @@ test.each<[typed: string, suggested: string[], text?: string]>([
   ['leave', ['node remove NODE']],
   ['ping beta', ['links']],
   ['metrics', ['console']],
+  ['resource disable vip', ['package halt vip', 'package disable vip']],
+  // A verb counts only within the typed topic.
+  ['link set eth0 down', ['links', 'why INTERFACE']],
+  ['unlock eth0', ['link unlock eth0']],
+  // The daemon is neither a package nor a node.
+  ['restart batond.service', [], 'run: systemctl restart batond'],
+  ['stop batond', [], 'run: systemctl stop batond'],
+  ['service batond start', [], 'run: systemctl start batond'],
+  ['disable batond.service', [], 'run: systemctl disable batond'],
+  ['stop batond beta', [], 'run on beta: systemctl stop batond'],
+  ['status batond', ['status'], 'systemctl status batond'],
+  ['logs batond', ['events']],
   // Tasks that no single command does.
   ['restart vip', ['package halt vip', 'package start vip']],
   ['package restart vip', ['package halt vip', 'package start vip']],

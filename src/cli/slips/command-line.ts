@@ -20,7 +20,7 @@ export interface TypedLine {
   flags: string[][];
 }
 
-type NameKind = 'package' | 'node' | 'network' | 'interface' | 'file' | 'number' | 'unknown';
+type NameKind = 'package' | 'node' | 'network' | 'interface' | 'daemon' | 'file' | 'number' | 'unknown';
 
 /** A place for a name on a command line. Without `flag`, it is an argument. */
 interface Slot {
@@ -113,6 +113,7 @@ export function kindOfName(word: string, cluster: Cluster | null): NameKind {
   if (isAmong(cluster?.nets)) return 'network';
   if (cluster === null ? /^(?:eth|bond|en[ops])\d/.test(word) : networksWithInterface(word, cluster).length > 0)
     return 'interface';
+  if (/^batond?(?:\.service)?$/.test(word)) return 'daemon';
   if (/^[./~]|\.(?:ya?ml|key|gz)$/.test(word)) return 'file';
   return /^\d+$/.test(word) ? 'number' : 'unknown';
 }

@@ -59,6 +59,16 @@ const COMMANDS_FOR_TASKS: Readonly<Record<string, readonly string[]>> = {
   metrics: ['console'],
 };
 
+/** The verbs of systemctl that act on the daemon, by the word that the user has typed. */
+const SYSTEMCTL_VERBS: Readonly<Record<string, string>> = {
+  restart: 'restart',
+  start: 'start',
+  stop: 'stop',
+  halt: 'stop',
+  enable: 'enable',
+  disable: 'disable',
+};
+
 /** The commands that show a subject, and change nothing. The first subject that the user has named decides. */
 const READING_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   events: ['events'],
@@ -76,9 +86,15 @@ const READING_COMMANDS: Readonly<Record<string, readonly string[]>> = {
 export function adviseOnTask(typed: TypedLine, context: SlipContext): string | null {
   const { cluster, configPath } = context;
   const { words, names } = interpretWords(typed.words, context);
-  const name = names.find((word) => !['baton', 'batond'].includes(word));
+  const isDaemon = (word: string): boolean => kindOfName(word, cluster) === 'daemon';
+  const name = names.find((word) => !isDaemon(word));
   const kind = name === undefined ? undefined : kindOfName(name, cluster);
   const isAboutNode = kind === 'node' || words.includes('node');
+  const [, verb] = Object.entries(SYSTEMCTL_VERBS).find(([word]) => words.includes(word)) ?? [];
+  if (verb !== undefined && names.some(isDaemon))
+    return kind === 'node'
+      ? `To ${verb} the daemon, run on ${name}: systemctl ${verb} batond`
+      : `To ${verb} the daemon on this node, run: systemctl ${verb} batond`;
   if (words.includes('restart')) {
     const isAboutPackage = words.includes('package') || kind === 'package' || kind === 'unknown';
     if (isAboutPackage && !isAboutNode) {
@@ -105,7 +121,10 @@ export function adviseOnTask(typed: TypedLine, context: SlipContext): string | n
 /** Returns command lines without the leading `baton`. They contain the typed names wherever those fit. */
 export function suggestCommands(typed: TypedLine, context: SlipContext): string[] {
   const { words, names } = interpretWords(typed.words, context);
-  const candidates = findCandidates(words, context.commands.map(commandName));
+  // In pcs, disabling a resource stops it. baton's command only turns its failover off.
+  const candidates = findCandidates(words, context.commands.map(commandName)).flatMap((candidate) =>
+    candidate === 'package disable' ? ['package halt', candidate] : candidate,
+  );
   const compose = (candidate: string, given: string[]): string | null => {
     const command = findCommand(given.length > 0 ? candidate.replace(/ [A-Z]+$/, '') : candidate, context);
     return command ? composeLine(command, { words: given, flags: typed.flags }, context) : null;
@@ -139,6 +158,8 @@ function findCandidates(words: readonly string[], known: readonly string[]): rea
 
   const named = known.filter((command) => command.split(' ').every((word) => words.includes(word)));
   if (named.length > 0) return named;
+  // The same verb in another topic would act on something else than the user has named.
+  if (words.some((word) => known.some((command) => command.startsWith(`${word} `)))) return reading;
   const withSameVerb = known.filter((command) => words.some((word) => command.endsWith(` ${word}`)));
   return withSameVerb.length > 0 ? withSameVerb : reading;
 }
