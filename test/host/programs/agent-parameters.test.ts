@@ -1,8 +1,11 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { PackageProgram } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { addressesIn, namesAbsentAddress } from '../../../src/host/programs/absent-address.js';
 import { checkAgentParameters } from '../../../src/host/programs/agent-parameters.js';
+import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const ADDRESS = { address: '10.77.0.100', net: 'public' };
 const agent = (type: string, parameters: object = {}): object => ({
@@ -49,12 +52,38 @@ test.each([
   { why: 'a disk without IDs', program: agent('iSCSILogicalUnit'), fix: /scsi_id and scsi_sn.*already see/ },
   { why: 'a disk with one ID', program: agent('iSCSILogicalUnit', { scsi_id: 'a' }), fix: /set scsi_sn for/ },
   { why: 'a disk with both', program: agent('iSCSILogicalUnit', { scsi_id: 'a', scsi_sn: 'b' }) },
+  { why: 'a disk of LIO', program: agent('iSCSILogicalUnit', { implementation: 'lio' }), fix: /set scsi_sn for/ },
+  { why: 'the same with its ID', program: agent('iSCSILogicalUnit', { implementation: 'lio-t', scsi_sn: 'b' }) },
+  { why: 'a host with LIO', program: agent('iSCSILogicalUnit', { scsi_sn: 'b' }), installed: ['targetcli'] },
+  {
+    why: 'a host that also has tgt',
+    program: agent('iSCSILogicalUnit', { scsi_sn: 'b' }),
+    installed: ['targetcli', 'tgtadm'],
+    fix: /set scsi_id for/,
+  },
   { why: 'a status URL on the virtual IP', program: OWN_URL, fix: /answers: in-order/ },
   { why: 'the same with a drain', program: OWN_URL, keys: { drain: '30s' }, fix: /127\.0\.0\.1/ },
   { why: 'the same with in-order', program: OWN_URL, keys: { answers: 'in-order' } },
   { why: 'the same in a deferred program', program: { ...OWN_URL, deferred: true } },
   { why: 'a local status URL', program: agent('apache', { statusurl: 'http://127.0.0.1/server-status' }) },
-])('the advice for $why', ({ program, keys, fix }) => {
-  const fixes = checkAgentParameters(...packageOf([ADDRESS, program], keys)).map((it) => it.fix);
+])('the advice for $why', ({ program, keys, installed = [], fix }) => {
+  const isInstalled = (name: string): boolean => installed.includes(name);
+  const fixes = checkAgentParameters(...packageOf([ADDRESS, program], keys), isInstalled).map((it) => it.fix);
   expect(fixes).toEqual(fix ? [expect.stringMatching(fix)] : []);
+});
+
+test.each([
+  { listen: 'Listen 10.77.0.100:80', warns: true },
+  { listen: 'Listen 127.0.0.1:80\nListen 10.77.0.100:80', warns: false },
+  { listen: '# Listen 10.77.0.100:80\nListen 80', warns: false },
+  { listen: 'Include apache2.conf', warns: false },
+])('without statusurl, $listen gets a warning: $warns', ({ listen, warns }) => {
+  const folder = directoryForTest('apache');
+  const configfile = join(folder, 'apache2.conf');
+  mkdirSync(join(folder, 'conf.d'));
+  writeFileSync(configfile, 'Include missing.conf\nInclude "conf.d/*.conf"\n');
+  writeFileSync(join(folder, 'conf.d/old.conf.bak'), 'Listen 10.77.0.100:81\n');
+  writeFileSync(join(folder, 'conf.d/ports.conf'), listen);
+  const found = checkAgentParameters(...packageOf([ADDRESS, agent('apache', { configfile })]));
+  expect(found.map(({ text }) => text)).toEqual(warns ? [expect.stringMatching(/Listen.*10\.77\.0\.100/)] : []);
 });
