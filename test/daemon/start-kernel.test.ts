@@ -49,6 +49,12 @@ describe.skipIf(!asRoot)('a daemon that starts (needs root: network namespaces)'
     expect(events).toContain('node-started');
   });
 
+  test('the process is named batond, and keeps its command line', async () => {
+    const { pid } = await start(1);
+    expect(readFileSync(`/proc/${pid}/comm`, 'utf8')).toBe('batond\n');
+    expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')).toContain('daemon');
+  });
+
   test('with more NICs than its initial threads can handle, the daemon replaces those threads and leaves no duplicates', async () => {
     const { control, pid } = await start(20);
     expect((await control.status()).status.nics).toHaveLength(20);
