@@ -108,6 +108,14 @@ test.each([
   const recoveries = (): number => delivered.program.filter(({ text }) => text.includes(recovery)).length;
   await takeSteps(lab, ['wait 10', loss, 'wait 30', death, 'wait 25', `heal ${death}`, 'wait 25']);
   expect(recoveries()).toBe(0);
-  await takeSteps(lab, [death, 'wait 10', `heal ${loss}`, `heal ${death}`, 'wait 90']);
+  await takeSteps(lab, [death, 'wait 10', `heal ${loss}`, `heal ${death}`, 'wait 60']);
   expect(recoveries()).toBe(1);
+});
+
+test.each([
+  { nicPrefix: 'eth', command: '`baton why eth0`' },
+  { nicPrefix: 'lan;', command: "`baton why 'lan;0'`" },
+])('the advice about $nicPrefix can be pasted into a shell', async ({ nicPrefix, command }) => {
+  const status = await statusAfter(monitorLayout({ nicPrefix }), [`cut alpha.${nicPrefix}0`, 'wait 3']);
+  expect(diagnose(status)[0]!.action).toContain(command);
 });

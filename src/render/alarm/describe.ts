@@ -1,4 +1,5 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
+import { shellWord } from '../../config/shell-quote.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus, AlarmSubject } from '../../core/status.js';
 import { joinWithAnd } from '../text/words.js';
@@ -128,10 +129,11 @@ function actionForArbiter(code: string, { membership }: NodeStatus): string | un
 
 /** Replaces the placeholders of the catalog with the names that the alarm is about. */
 function withRealNames(action: string, about: AlarmSubject, status: NodeStatus): string {
+  const nic = status.nics.find(({ locked, net, nets = [net] }) => locked && nets.includes(about.net ?? ''))?.name;
   const names: Record<string, string | undefined> = {
     PACKAGE: about.package,
     NODE: about.node,
-    NIC: status.nics.find(({ locked, net, nets = [net] }) => locked && nets.includes(about.net ?? ''))?.name,
+    NIC: nic && shellWord(nic),
   };
   // A tie-breaker can join through any node, including this one.
   return action

@@ -1,4 +1,5 @@
 /** Formats the output of `baton links`: each NIC with its link, the evidence for its health, and its paths. */
+import { shellWord } from '../../config/shell-quote.js';
 import { avoidancesOf, avoidanceText } from './avoided-text.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { measuredPaths } from '../measured-paths.js';
@@ -131,7 +132,7 @@ export function portDetailText(views: readonly KnownPort[], status: NodeStatus, 
     ...labeled('last seen on', attachment ? [formatAttachment(attachment)] : []),
     ...labeled('what to do', finding ? adviceLines(finding) : []),
     '',
-    ...(node === status.node ? [] : [`For the decisions about this port, run on ${node}: baton why ${nic}`]),
+    ...(node === status.node ? [] : [`For the decisions about this port, run on ${node}: baton why ${shellWord(nic)}`]),
   ];
 }
 
@@ -185,7 +186,7 @@ export function peerNicDetailText(peer: PeerStatus, nic: string, status: NodeSta
     ...linkRows(peer.links?.[nic]),
     ...labeled('paths', pathTable(name, status, paint)),
     '',
-    `For the decisions about this interface, run on ${peer.node}: baton why ${nic}`,
+    `For the decisions about this interface, run on ${peer.node}: baton why ${shellWord(nic)}`,
   ];
 }
 
