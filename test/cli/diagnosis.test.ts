@@ -295,6 +295,16 @@ describe('doctor', () => {
       },
       [],
     ],
+    [
+      'a multicast group',
+      { multicastGroups: [{ nic: 'eth0', group: '239.1.0.1' }] },
+      ['note not-moved: Test an interface failover. If the program fails, use a bond instead of a standby interface.'],
+    ],
+    [
+      'a multicast group on an interface without a standby',
+      { multicastGroups: [{ nic: 'hb0', group: '239.1.0.1' }] },
+      [],
+    ],
     ['a routing daemon', process('bird'), ['note not-moved: Configure bird for the standby interfaces as well.']],
     [
       'a high scheduling delay',

@@ -108,3 +108,12 @@ test.each(['redis-cli -a Hunter2 ping', 'PGPASSWORD=Hunter2 psql -l'])(
     expect(parseCluster(masked).packages[0]!.checks).toHaveLength(1);
   },
 );
+
+test.each([
+  { why: 'a standby replaces it', nic: 'eth0', warns: true },
+  { why: 'its network has no standby', nic: 'hb0', warns: false },
+  { why: 'baton does not manage it', nic: 'eth9', warns: false },
+])('an interface check of $nic gets a warning only if it should: $why', ({ nic, warns }) => {
+  const found = findConfigWarnings(clusterWith(`interface: ${nic}`)).filter(({ path }) => path.at(-1) === 'interface');
+  expect(found.map(({ text }) => text)).toEqual(warns ? [expect.stringContaining('eth1 has taken over')] : []);
+});
