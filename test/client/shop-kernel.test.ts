@@ -23,6 +23,8 @@ const ADDRESS = '10.77.0.100';
 const MOVES = 2 * repetitions(1);
 const reason = kernelLabUnavailableReason();
 
+const NOT_RELAYED = 'The move was not relayed or drained, because the package has programs';
+
 describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
   const clients = new Map(NODES.map((node) => [node, new Baton({ runDir: lab.pathOf(node, 'run') })]));
@@ -78,7 +80,10 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
     for (let n = 0; n < MOVES; n++) {
       const [from, to] = n % 2 === 0 ? ['alpha', 'beta'] : ['beta', 'alpha'];
       const since = output.length;
-      expect(await move(NODES[n % 3]!, to)).toMatchObject({ ok: true, text: `shop is running on ${to}` });
+      expect(await move(NODES[n % 3]!, to)).toMatchObject({
+        ok: true,
+        text: `shop is running on ${to}\n${NOT_RELAYED}`,
+      });
       await servedBy(to);
       const pair = [
         'before: package-move is waiting for this application',
@@ -150,7 +155,7 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
       const { text } = await move('alpha', 'alpha');
       watch.stop();
       expect(text).toBe(
-        'shop is running on alpha\na program that uses shop on beta was notified of the planned move, but did not confirm within 200 ms that it was ready',
+        `shop is running on alpha\na program that uses shop on beta was notified of the planned move, but did not confirm within 200 ms that it was ready\n${NOT_RELAYED}`,
       );
       await waitUntil('it is told', () => moveCallbacks(since).length === 2);
       expect(moveCallbacks(since)).toEqual([

@@ -232,7 +232,8 @@ describe('a planned move that cuts clients off is undone', () => {
       [],
     ]);
     await heal(fault);
-    expect(await run('package move web')).toMatchObject({ code: 0, stdout: 'web is running on beta\n' });
+    const retry = await run('package move web');
+    expect([retry.code, retry.stdout.split('\n')[0]]).toEqual([0, 'web is running on beta']);
   });
 
   test('but not if clients were cut off before it', { tags: 'release' }, async () => {

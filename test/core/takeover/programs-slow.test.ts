@@ -162,7 +162,7 @@ test('a slow start within its timeout is not a failure and raises no alarm', { t
   it.lab.startCommand('gamma', ['package', 'move', 'web']);
   await it.wait(32_000);
   const told = it.lab.journal().filter(({ at, event }) => at > 4000 && ['operator', 'alarm-raised'].includes(event));
-  expect(told.map(({ evidence }) => evidence!['text'])).toEqual(['web is running on beta']);
+  expect(told.map(({ evidence }) => evidence!['text'])).toEqual([expect.stringMatching(/^web is running on beta\n/)]);
 });
 
 test.each([

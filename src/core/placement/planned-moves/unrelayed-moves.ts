@@ -31,7 +31,8 @@ export function describeUnrelayedMoves(
   const reasons = [...Object.keys(targets), ...awaits].flatMap((name) => {
     const pkg = findPackage(env.cluster, name);
     if (pkg === undefined) return [];
-    if (name === move?.name) {
+    // A package without a virtual IP has nothing to relay.
+    if (name === move?.name && pkg.resources.some(({ kind }) => kind === 'address')) {
       const obstacle = whyMoveIsNotRelayed(env, membership, pkg, [move.from, move.to]) ?? sourceObstacle;
       if (obstacle !== undefined) return obstacle;
     }

@@ -137,7 +137,7 @@ test('a listener may take longer than the command timeout, and the output names 
   await listen('gamma', 'web', Infinity, 12_000);
   const { stdout } = await lab.runCommand('beta', ['package', 'move', 'web']);
   expect(stdout).toMatch(
-    /^web is running on beta.*\na program that uses web on gamma was notified of the planned move, but did not confirm within 12000 ms that it was ready\n$/,
+    /^web is running on beta.*\na program that uses web on gamma was notified of the planned move, but did not confirm within 12000 ms that it was ready\nThe move was not relayed .*\(dependsOn\)\n$/,
   );
 });
 
