@@ -204,7 +204,7 @@ function describeSteering(line: JournalLine): NotificationContent {
     event: 'port-steered',
     subject,
     text: `${subject}, because ${cause === 'port-unchanged' ? 'the kernel did not activate' : 'no ping target answered through'} ${from}`,
-    action: `For details, run \`baton why ${shellWord(from)}\` on ${node}.`,
+    action: `For details, run \`baton why ${shellWord(from ?? 'NIC')}\` on ${node}.`,
   };
 }
 
@@ -217,7 +217,7 @@ function describeNicFailover({ node, net, from, to, cause }: JournalLine): Notif
     event: 'nic-failed-over',
     subject: `${node} failed over from ${from} to ${to}`,
     text: `${text}, because ${from} went ${nicStateLabel(`down ${cause}`)}`,
-    action: `Check the cable and the switch port of ${from}. For details, run \`baton why ${shellWord(from)}\` on ${node}.`,
+    action: `Check the cable and the switch port of ${from}. For details, run \`baton why ${shellWord(from ?? 'NIC')}\` on ${node}.`,
   };
 }
 
