@@ -1,8 +1,9 @@
-/** Runs a large link monitor on a healthy network, and reports its cost and any false alarm. */
+/** Runs link monitors of several sizes on a healthy network, and reports the cost of one host and any false alarm. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { MONITOR_TIMING } from '../../src/cli/setup/pause-tolerance.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { waitUntil } from '../kit/wait.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench, type BenchResult } from './bench.js';
@@ -15,10 +16,13 @@ const OPTIONS = {
   nodes: { type: 'string' },
   over: { type: 'string' },
   timing: { type: 'string' },
+  standby: { type: 'boolean' },
   json: { type: 'boolean' },
 } as const;
+/** `monitor` is the timing that `baton init --monitor` writes. */
+const TIMINGS = ['monitor', ...Object.keys(TIMING_PROFILES)];
 const HEALTHY_WITHIN_MS = 180_000;
-/** The daemons start at the same time, and need this long to compile their code and to end their first tests. */
+/** The daemons need this long to compile their code and to end their first tests. */
 const SETTLE_MS = 20_000;
 /** The status of one node is read at this interval, because a fault can appear in it without an alarm. */
 const LOOK_EVERY_MS = 2000;
@@ -27,20 +31,29 @@ const PROGRESS_EVERY_MS = 60_000;
 /** The totals of one node, or their rates per second. */
 type Counters = Record<'cpuS' | 'sent' | 'received' | 'sentBytes', number>;
 
-function monitorNetwork(names: readonly string[], timing: string): Scenario {
+interface Plan {
+  timing: string;
+  /** Whether each host has a second interface, on the other switch. */
+  hasStandby: boolean;
+  overS: number;
+}
+
+function monitorNetwork(names: readonly string[], { timing, hasStandby }: Plan): Scenario {
   const each = (of: (n: number) => object): object => Object.fromEntries(names.map((name, i) => [name, of(i + 1)]));
   return scenario(
     'link-monitor',
     {
       switches: ['left', 'right'],
       trunks: ['left-right'],
-      nodes: each(() => ({ eth0: 'left', eth1: 'right' })),
+      nodes: each(() => ({ eth0: 'left', ...(hasStandby && { eth1: 'right' }) })),
       clients: { router: { switch: 'left', addresses: [`${GATEWAY}/24`] } },
     },
     {
-      timing,
+      timing: timing === 'monitor' ? MONITOR_TIMING.value : timing,
       nets: { public: { heartbeat: 'public', targets: [GATEWAY] } },
-      nodes: each((n) => ({ public: { primary: 'eth0', standby: ['eth1'], address: `10.77.0.${n}/24` } })),
+      nodes: each((n) => ({
+        public: { primary: 'eth0', standby: hasStandby ? ['eth1'] : [], address: `10.77.0.${n}/24` },
+      })),
     },
   );
 }
@@ -89,16 +102,13 @@ async function watch(
   return [...findings];
 }
 
-async function measure(
-  names: readonly string[],
-  timing: string,
-  overS: number,
-  log: (line: string) => void,
-): Promise<BenchResult> {
+async function measure(count: number, plan: Plan, log: (line: string) => void): Promise<BenchResult> {
+  const { timing, hasStandby, overS } = plan;
+  const names = Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const lab = new NamespacesLab();
   activeLabs.add(lab);
   try {
-    await lab.build(monitorNetwork(names, timing));
+    await lab.build(monitorNetwork(names, plan));
     for (const name of names) await lab.startDaemon(name);
     lab.begin();
     await waitUntilHealthy(lab, names);
@@ -123,20 +133,28 @@ async function measure(
       (values.reduce((sum, value) => sum + value) / values.length).toFixed(1),
       Math.max(...values).toFixed(1),
     ]);
-    const title = `${names.length} nodes with two interfaces and timing ${timing}, over ${overS} s: ${missed.length} false findings`;
+    const title = `${names.length} nodes with ${hasStandby ? 'two interfaces' : 'one interface'} and timing ${timing}, over ${overS} s: ${missed.length} false findings`;
     const text = ['', title, '', ...formatBenchTable([['each node', 'mean', 'most'], ...rows])];
-    return { figures: { nodes: names.length, timing, overS, perNode }, text, missed };
+    return { figures: { nodes: names.length, ...plan, perNode }, text, missed };
   } finally {
     await destroyLab(lab);
   }
 }
 
 export const linkMonitorBench: Bench = {
-  usage: `[--nodes 16] [--over 600] [--timing ${Object.keys(TIMING_PROFILES).join('|')}] [--json]`,
-  run(args, log) {
+  usage: `[--nodes 8,24] [--over 600] [--timing ${TIMINGS.join('|')}] [--standby] [--json]`,
+  async run(args, log) {
     const options = parseBenchOptions(args, OPTIONS);
-    const names = Array.from({ length: parseCountOption('nodes', options.nodes, 16) }, (_, i) => `n${i + 1}`);
-    const [timing] = parseChoiceOption('timing', options.timing ?? 'default', Object.keys(TIMING_PROFILES));
-    return measure(names, timing!, parseCountOption('over', options.over, 600), log);
+    const counts = (options.nodes ?? '8,24').split(',').map((text) => parseCountOption('nodes', text, 8));
+    const [timing] = parseChoiceOption('timing', options.timing ?? 'monitor', TIMINGS);
+    const overS = parseCountOption('over', options.over, 600);
+    const plan = { timing: timing!, hasStandby: options.standby === true, overS };
+    const results: BenchResult[] = [];
+    for (const count of counts) results.push(await measure(count, plan, log));
+    return {
+      figures: { monitors: results.map(({ figures }) => figures) },
+      text: results.flatMap(({ text }) => text),
+      missed: results.flatMap(({ missed }) => missed),
+    };
   },
 };
