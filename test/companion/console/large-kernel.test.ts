@@ -1,5 +1,5 @@
 /**
- * Shows 16 nodes and 64 packages in a real browser. The status and events come from the simulator, which is too slow
+ * Shows 16 nodes with 64 packages, and a link monitor with 24 hosts, in a real browser. The status and events come from the simulator, which is too slow
  * for every test run.
  *
  * In CI, test/companion/console/page-kernel.test.ts covers this feature.
@@ -22,9 +22,10 @@ import {
   waitForText,
   WALL_VIEWPORT,
 } from './browser.js';
-import { consoleScenario, numberedPackageConfig } from './network.js';
+import { consoleScenario, monitorScenario, numberedPackageConfig } from './network.js';
 import { startSimulatedConsole } from './simulated-page.js';
-import { buildLab } from '../../kit/simulator.js';
+import { MONITOR_SETTINGS } from '../../core/health/quality/racks.js';
+import { buildLab, startLab } from '../../kit/simulator.js';
 
 const NODES = Array.from({ length: 16 }, (_, i) => `node${String(i + 1).padStart(2, '0')}`);
 const KINDS = ['web', 'api', 'db', 'mail', 'dns', 'cache', 'queue', 'files'];
@@ -85,6 +86,34 @@ test.skipIf(CHROMIUM_PATH === undefined || SCREENSHOT_FOLDER === undefined)(
     await page.setViewportSize(PHONE_VIEWPORT);
     await page.click('.cabling summary');
     expect(await drawingOverflowPx(page)).toBeLessThanOrEqual(0);
+    expect(await pageOverflowPx(page)).toBeLessThanOrEqual(0);
+    expect(complaints).toEqual([]);
+  },
+);
+
+test.skipIf(CHROMIUM_PATH === undefined)(
+  'the web console of a monitor with 24 hosts shows a distant lossy cable on a wall screen (needs chromium)',
+  { timeout: 300_000 },
+  async ({ onTestFinished }) => {
+    const hosts = Array.from({ length: 24 }, (_, i) => `host${String(i + 1).padStart(2, '0')}`);
+    const racks = { 'sw-a': hosts.slice(0, 12), 'sw-b': hosts.slice(12) };
+    const lab = await startLab(monitorScenario(MONITOR_SETTINGS, racks));
+    await lab.runUntil(6000);
+    await lab.injectFault(parseFault('loss 5% host13.eth0 out'));
+    await lab.runUntil(32_000);
+    const served = await startSimulatedConsole(lab, 'host01');
+    onTestFinished(() => served.close());
+    const browser = await launchBrowser();
+    onTestFinished(() => browser.close());
+    const { page, complaints } = await openPage(browser, `${served.url}#${served.token('watch')}`, {
+      viewport: WALL_VIEWPORT,
+    });
+    await waitForText(page, '#verdict', 'eth0 on host13 loses');
+    await waitForText(page, '.matrix th[scope=row].accused', 'host13/eth0');
+    await saveScreenshot(page, '24-hosts', WALL_VIEWPORT.height);
+    expect(await page.locator('.matrix td.lossy').count()).toBeGreaterThanOrEqual(8);
+    const { y, height } = (await page.locator('.matrix').boundingBox())!;
+    expect(y + height).toBeLessThan(WALL_VIEWPORT.height);
     expect(await pageOverflowPx(page)).toBeLessThanOrEqual(0);
     expect(complaints).toEqual([]);
   },

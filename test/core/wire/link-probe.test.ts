@@ -3,8 +3,10 @@ import { expect, test } from 'vitest';
 import {
   decodeLinkProbeFrame,
   decodeLinkProbePart,
+  decodeSharedRowPart,
   encodeLinkProbeFrame,
   encodeLinkProbePart,
+  encodeSharedRowPart,
   REPORT_ENTRIES_MAX,
   takeHostDelay,
   writeHostDelay,
@@ -63,6 +65,37 @@ test('a probe with a full report stays small, also as a heartbeat part', () => {
   const { bytes } = encodeLinkProbePart(PROBE);
   expect(decodeLinkProbePart(bytes)).toEqual(PROBE);
   expect(encode(0).length).toBeLessThan(PART_MAX_BYTES / 2 + 50);
+});
+
+const ROW = { nic: 'eth0', report: PROBE.report! };
+
+test('a shared row decodes to itself, and leaves room in its heartbeat', () => {
+  const { kind, bytes } = encodeSharedRowPart(ROW);
+  expect([kind, decodeSharedRowPart(bytes)]).toEqual([10, ROW]);
+  expect(bytes.length).toBeLessThan(PART_MAX_BYTES / 2);
+});
+
+test('a shared row consists of the name of the NIC and the report', () => {
+  const { bytes } = encodeSharedRowPart({ ...ROW, report: { ...ROW.report, entries: [] } });
+  expect(Buffer.from(bytes).toString('hex')).toBe('0465746830' + 'feedbeef' + '05' + '012c000f012c000f' + '00');
+});
+
+test('a truncated shared row is malformed, unless it lacks exactly the optional delays', () => {
+  const { bytes } = encodeSharedRowPart(ROW);
+  const accepted = [...bytes.keys()].filter((length) => decodeSharedRowPart(bytes.subarray(0, length)) !== null);
+  expect(accepted).toEqual([bytes.length - 4 * REPORT_ENTRIES_MAX]);
+});
+
+test('a shared row with an unknown state is malformed, and arbitrary bytes cause no exception', () => {
+  const { bytes } = encodeSharedRowPart(ROW);
+  const firstStateAt = 5 + 4 + 1 + 8 + 1 + 2;
+  expect(decodeSharedRowPart(bytes.with(firstStateAt, 200))).toBeNull();
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 400 }), (random) => {
+      expect(() => decodeSharedRowPart(random)).not.toThrow();
+    }),
+    { seed: SEED },
+  );
 });
 
 test('a change to any byte makes a probe invalid, including its padding', () => {

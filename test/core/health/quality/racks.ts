@@ -1,7 +1,8 @@
 /** Simulated link monitors on a chain of three switches, with the router on the first. */
-import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
+import { MONITOR_TIMING } from '../../../../src/cli/setup/pause-tolerance.js';
 import { scenario } from '../../../bench/network.js';
-import { startLabAtOnce } from '../../../kit/simulator.js';
+import { startLabAtOnce, type LabOptions } from '../../../kit/simulator.js';
 
 export const ROUTER = '10.77.0.254';
 const SWITCHES = ['a', 'b', 'c'];
@@ -12,9 +13,22 @@ export interface Racks {
   /** Whether the configuration file lists the switches. */
   isWiringKnown?: boolean;
   hasTarget?: boolean;
+  /** Further keys of the configuration file. */
+  settings?: object;
 }
 
-export async function startRacks({ nodes, isWiringKnown = true, hasTarget = true }: Racks) {
+/**
+ * These are the settings of `baton init --monitor`. A monitor needs no quorum, and saying so keeps the invariants from
+ * listing every possible set of voters, which takes too long with many hosts.
+ */
+export const MONITOR_SETTINGS = { timing: MONITOR_TIMING.value, quorum: 'none' };
+
+/** Describes a monitor as `baton init --monitor` and `baton join` create it. Each letter is the switch of one host. */
+export function generatedMonitor(switches: string): Racks {
+  return { nodes: [...switches], isWiringKnown: false, settings: MONITOR_SETTINGS };
+}
+
+export function racksScenario({ nodes, isWiringKnown = true, hasTarget = true, settings }: Racks): Scenario {
   const names = nodes.map((_, i) => `h${i + 1}`);
   const nicsOf = (i: number) => [...nodes[i]!].map((name, nic) => [`eth${nic}`, name] as const);
   const each = (of: (i: number) => object) => Object.fromEntries(names.map((name, i) => [name, of(i)]));
@@ -34,8 +48,14 @@ export async function startRacks({ nodes, isWiringKnown = true, hasTarget = true
       return { public: { primary, standby, address: `10.77.0.${i + 1}/24` } };
     }),
     ...(isWiringKnown && { switches: Object.fromEntries(switches) }),
+    ...settings,
   };
-  const lab = await startLabAtOnce(scenario('racks', topology, cluster));
+  return scenario('racks', topology, cluster);
+}
+
+export async function startRacks(racks: Racks, options: LabOptions = {}) {
+  const lab = await startLabAtOnce(racksScenario(racks), options);
+  const names = [...lab.network.daemons.keys()];
   const wait = (seconds: number) => lab.runUntil(lab.now() + 1000 * seconds);
   await wait(7);
   const status = async (node = 'h1') => (await lab.status(node))!;
