@@ -21,7 +21,7 @@ export function mergeSilentNodes(status: NodeStatus, problems: readonly Problem[
   return problems.flatMap((problem) => {
     const group = groups.find((it) => it.length >= MERGED_MIN && it.includes(problem));
     if (group === undefined) return problem;
-    return problem === group[0] ? merge(status, group) : [];
+    return problem === group[0] ? merge(group) : [];
   });
 }
 
@@ -37,7 +37,7 @@ function beganTogether(a: Problem, b: Problem): boolean {
   return isAlike && Math.abs(a.since! - b.since!) <= TOGETHER_MS;
 }
 
-function merge(status: NodeStatus, group: readonly Problem[]): Problem {
+function merge(group: readonly Problem[]): Problem {
   const first = group[0]!;
   const nodes = group.map(({ about }) => about.node!).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const text =

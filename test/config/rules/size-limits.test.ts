@@ -6,15 +6,7 @@ import { isErrorForCheck, type LocatedConfigProblem } from '../../../src/config/
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
-/** `hosts` asks for a link monitor. */
-function warningsFor({
-  hosts = 0,
-  nodes = hosts || 3,
-  packages = hosts > 0 ? 0 : 1,
-  addresses = 1,
-  nets = 1,
-  nics = 1,
-}): LocatedConfigProblem[] {
+function warningsFor({ nodes = 3, packages = 1, addresses = 1, nets = 1, nics = 1 }): LocatedConfigProblem[] {
   const netsOfNode = (node: number): object =>
     Object.fromEntries(
       times(nets, (net) => {
@@ -37,9 +29,16 @@ function warningsFor({
   return parseClusterFile(stringify(file), 'cluster.yaml').warnings.filter(({ at }) => /^\w+(?:\.node0)?$/.test(at));
 }
 
+test('a link monitor may have the documented number of hosts', () => {
+  expect(readFileSync('docs/reference/limits.md', 'utf8')).toContain('| Hosts of a link monitor | 24 |');
+  expect(warningsFor({ nodes: 24, packages: 0 })).toEqual([]);
+  expect(warningsFor({ nodes: 25, packages: 0 })).toMatchObject([
+    { at: 'nodes', text: expect.stringContaining('more than the 24') as string },
+  ]);
+});
+
 test.each([
   ['nodes', 'Nodes', 'nodes'],
-  ['hosts', 'Hosts of a link monitor', 'nodes'],
   ['packages', 'Packages', 'packages'],
   ['addresses', 'Virtual IPs', 'packages'],
   ['nets', 'Networks', 'nets'],

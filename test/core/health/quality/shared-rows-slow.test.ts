@@ -12,6 +12,7 @@ import { connectivityMatrixText, connectivityText } from '../../../../src/render
 import { generatedMonitor, startRacks } from './racks.js';
 
 type Site = Awaited<ReturnType<typeof startRacks>>;
+type StepObserver = NonNullable<SimulatorOptions['stepped']>;
 
 const RELEASE = { tags: 'release', timeout: 1_800_000 };
 const twoSwitches = (hostsOnEach: number): string => 'a'.repeat(hostsOnEach) + 'b'.repeat(hostsOnEach);
@@ -97,7 +98,7 @@ test('the status, the matrix and the console do not present an unmeasured pair a
 
 test('nine interfaces share no rows, because they all probe each other', async () => {
   let hasSharedRows = false;
-  const stepped: SimulatorOptions['stepped'] = (_name, _input, _actions, { state }) => {
+  const stepped: StepObserver = (_name, _input, _actions, { state }) => {
     hasSharedRows ||= state.health.quality?.nets['public']?.sharedRows !== undefined;
   };
   const { wait, status } = await startRacks(generatedMonitor('a'.repeat(9)), { stepped });
@@ -125,7 +126,7 @@ describe('a cluster with packages and standbys acts in the same way without shar
   const hosts = ['h1', 'h2', 'h3', 'h4', 'h5', 'h6', 'h7'];
   const packages = { web: { nodes: hosts, resources: [{ address: '10.77.0.100', net: 'public' }] } };
   /** No row is ever due for a peer that seems to have received it in the far future. */
-  const withholdRows: SimulatorOptions['stepped'] = (_name, _input, _actions, { state }) => {
+  const withholdRows: StepObserver = (_name, _input, _actions, { state }) => {
     for (const peer of Object.values(state.health.peers)) peer.rowsSentAt ??= { eth0: 1e12, eth1: 1e12 };
   };
 
