@@ -129,6 +129,7 @@ export class Host {
         continue;
       }
       setNicAdminDown(this, nic);
+      nic.mac = nic.permanentMac;
       nic.addresses.length = 0;
       nic.groups.programs.clear();
       nic.groups.daemon.clear();

@@ -70,6 +70,8 @@ export class Nic implements CableEnd {
   readonly host: HostAccessForNic;
   readonly ifindex: number;
   mac: string;
+  /** The MAC address that the NIC has after a boot. */
+  readonly permanentMac: string;
   mtu = 1500;
   readonly addresses: Address[] = [];
   /** The multicast groups that programs have joined, and the groups that the daemon has joined and leaves when it exits. */
@@ -106,6 +108,7 @@ export class Nic implements CableEnd {
     this.name = name;
     this.ifindex = ifindex;
     this.mac = mac;
+    this.permanentMac = mac;
     this.physical = physical;
   }
 
