@@ -13,7 +13,7 @@ import { floatingAddressIds } from '../../src/core/takeover/floating/floating-ad
 import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
 import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
-import type { Ms, Route } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/input.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
 import type {
@@ -30,7 +30,7 @@ import type {
   PortAttemptReport,
   ProgramInterval,
 } from '../lab.js';
-import { isConfiguredRoute, parseRoute, formatRoute } from '../route-text.js';
+import { isConfiguredRoute, formatRoute } from '../route-text.js';
 import { CLIENT_NIC, SimulatedClientProber, type Client } from './clients/client.js';
 import { ClientLoad } from './clients/client-load.js';
 import { ScenarioConfigFiles } from './daemon/cluster-files.js';
@@ -266,11 +266,6 @@ export class SimulatorLab implements ScenarioTestEnvironment {
         (name) => this.#files!.read(this.#files!.named(name)).digest === digest,
       ) ?? null
     );
-  }
-
-  /** Returns the routes that the node's own network configuration sets up at boot, according to the topology. */
-  routesAtBoot(node: string): Route[] {
-    return (this.#scenario?.topology.routes[node] ?? []).map(parseRoute);
   }
 
   /** Forgets an active fault without healing it, so that it can be injected again. */

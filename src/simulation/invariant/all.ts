@@ -26,7 +26,8 @@ import { PlannedMoveInvariant } from './planned-move.js';
 import { ProbedTakeoverInvariant } from './probed-takeover.js';
 import { ProgramOrderInvariant } from './programs-in-order.js';
 import { hasRequiredCheck, RequiredCheckInvariant } from './required-check.js';
-import { BootRoutesIntactAtEndInvariant, RoutesPreservedInvariant } from './routes-kept.js';
+import { HostRestoredInvariant } from './host-restored.js';
+import { RoutesPreservedInvariant } from './routes-kept.js';
 import { OneScriptAtATimeInvariant } from './scripts-exclusive.js';
 import { AvailabilityInvariant } from './availability.js';
 import { SplitBrainResolvesInvariant } from './sign-of-life.js';
@@ -143,7 +144,7 @@ function simulatorOnlyInvariants(
     new NoFalseDowntimeInvariant(facts, lab, clients),
     new OutageNoticedInvariant(facts, lab, clients),
     new NoNeedlessOutageInvariant(facts, lab, clients),
-    new BootRoutesIntactAtEndInvariant(facts, lab),
+    new HostRestoredInvariant(facts, lab),
     ...(lab.network.router ? [new BestRouteInvariant(facts, lab.network.router)] : []),
     ...(lab.network.provider
       ? [

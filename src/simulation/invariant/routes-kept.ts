@@ -1,9 +1,8 @@
 import { isConfiguredRoute, formatRoute } from '../../../drivers/route-text.js';
+import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms, Route } from '../../core/input.js';
-import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import { isSubstituteRoute, originalRoute } from '../../core/takeover/switch/substitute-routes.js';
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
@@ -56,6 +55,11 @@ export class RoutesPreservedInvariant implements Invariant {
   readonly #lists = new Map<string, readonly Route[]>();
   /** Maps each node to the IDs of its kernel changes that are in progress. */
   readonly #changing = new Map<string, Set<number>>();
+  /**
+   * Maps each node to the routes that its interface failover has left out. They are due when the kernel changes in
+   * progress are done, because a route through the subnet of a virtual IP can move only after that address.
+   */
+  readonly #awaited = new Map<string, { where: string; text: string }[]>();
   /** The nodes whose netlink worker has made changes since the last observation. */
   readonly #changedByWorker = new Set<string>();
   /** Maps each node to the time at which another program last changed its routes. */
@@ -82,6 +86,11 @@ export class RoutesPreservedInvariant implements Invariant {
     this.#changedByWorker.add(node);
   }
 
+  /** The snapshots have the old route, and an interface without a link may prevent a new snapshot. */
+  faulted(fault: Fault): void {
+    if (fault.fault === 'replace-route') this.#snapshots.delete(fault.at.node);
+  }
+
   changed(touched: ReadonlySet<string>): void {
     for (const node of touched) this.#observe(node);
   }
@@ -89,12 +98,14 @@ export class RoutesPreservedInvariant implements Invariant {
   stepped(node: string, input: Input, actions: readonly Action[]): void {
     if (input.kind === 'started') {
       this.#changing.delete(node);
+      this.#awaited.delete(node);
       this.#daemonRestarted(node);
     }
     if (input.kind === 'host-changed') {
       const under = this.#changing.get(node);
       under?.delete(input.id);
       if (under?.size === 0) this.#changing.delete(node);
+      if (!this.#changing.has(node)) this.#checkAwaitedRoutes(node);
     }
     for (const action of actions) {
       if (action.kind !== 'change-host') continue;
@@ -116,12 +127,23 @@ export class RoutesPreservedInvariant implements Invariant {
     if (snapshots === null) return;
     const now = routesToPreserve(this.#facts.host(node).routes());
     const where = `after the interface failover of network ${net} to ${to}, ${node}`;
-    for (const text of without(inAll(snapshots), now))
-      this.#facts.violated('S7', `${where} is missing the route ${text}`);
+    const missing = without(inAll(snapshots), now).map((text) => ({ where, text }));
+    this.#awaited.set(node, [...(this.#awaited.get(node) ?? []), ...missing]);
+    if (!this.#changing.has(node)) this.#checkAwaitedRoutes(node);
     const may = snapshots.flatMap(({ texts }) => texts);
     for (const text of now) if (!may.includes(text)) this.#facts.violated('S7', `${where} has a new route ${text}`);
     const most = Math.max(...snapshots.map(({ texts }) => texts.length));
     if (now.length > most) this.#facts.violated('S7', `${where} has ${now.length} routes, but had ${most} before`);
+  }
+
+  #checkAwaitedRoutes(node: string): void {
+    const awaited = this.#awaited.get(node) ?? [];
+    this.#awaited.delete(node);
+    if (awaited.length === 0 || this.#snapshotsBeforeFailover(node) === null) return;
+    const now = routesToPreserve(this.#facts.host(node).routes());
+    for (const { where, text } of awaited) {
+      if (!now.includes(text)) this.#facts.violated('S7', `${where} is missing the route ${text}`);
+    }
   }
 
   /**
@@ -236,36 +258,4 @@ function without(from: readonly string[], there: readonly string[]): string[] {
     if (at >= 0) left.splice(at, 1);
     return at < 0;
   });
-}
-
-/**
- * Rule S7 at the end of a run: in the steady state, each node has its boot-time routes, apart from their device,
- * however its NICs went down and came back. An interface failover may preserve every route that it finds, and the host
- * may still have lost its default route. A node that only monitors its links must not restore routes.
- */
-export class BootRoutesIntactAtEndInvariant implements Invariant {
-  readonly name = 'S7';
-  readonly #facts: ClusterViewForInvariants;
-  readonly #lab: SimulatorLab;
-
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
-    this.#facts = facts;
-    this.#lab = lab;
-  }
-
-  ended(): void {
-    const { cluster } = this.#facts;
-    for (const node of this.#facts.nodes) {
-      const host = this.#facts.host(node);
-      if (!host.powered || host.awakeSince === Infinity) continue;
-      if (cluster.nodes.some((self) => self.name === node && onlyMonitors({ cluster, self }))) continue;
-      const there = new Set(host.routes().flatMap((route) => routesToPreserve([route])));
-      for (const text of this.#lab.routesAtBoot(node).flatMap((route) => routesToPreserve([route])))
-        if (!there.has(text))
-          this.#facts.violated(
-            'S7',
-            `after all faults were repaired, ${node} is missing the route ${text}, which it had at boot`,
-          );
-    }
-  }
 }

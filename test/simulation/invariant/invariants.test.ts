@@ -201,13 +201,33 @@ describe('S7 routes kept', () => {
       rule.made('alpha');
       rule.changed(ALPHA);
     };
+    const reportDone = (): void =>
+      rule.journalled(eventFrom(facts, 'alpha', { event: 'switch-done', net: 'public', to: 'eth1' }));
+    const completeChange = (): void => rule.stepped('alpha', { kind: 'host-changed', id: 1, undone: false }, []);
     const end = (...routes: string[]): string[] => {
       moved(...routes);
-      rule.journalled(eventFrom(facts, 'alpha', { event: 'switch-done', net: 'public', to: 'eth1' }));
+      completeChange();
+      reportDone();
       return facts.violations;
     };
-    return { facts, rule, alpha, moved, end };
+    return { facts, rule, alpha, moved, reportDone, completeChange, end };
   };
+
+  it.each([
+    { why: 'arrives with that change', routes: [`${DEFAULT} eth1`, `${OTHER} eth1`], violations: 0 },
+    { why: 'is still missing after that change', routes: [`${DEFAULT} eth1`], violations: 1 },
+  ])(
+    'S7: the invariant checker waits for a kernel change in progress, and the route $why',
+    ({ routes, violations }) => {
+      const { facts, moved, reportDone, completeChange } = fixture();
+      moved(`${DEFAULT} eth1`);
+      reportDone();
+      expect(facts.violations).toEqual([]);
+      moved(...routes);
+      completeChange();
+      expect(facts.violations).toHaveLength(violations);
+    },
+  );
 
   it('S7: the invariant checker accepts an interface failover that leaves the same routes on another device', () => {
     expect(fixture().end(`${DEFAULT} eth1`, `${OTHER} eth1`)).toEqual([]);

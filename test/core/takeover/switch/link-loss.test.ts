@@ -158,3 +158,47 @@ it.each([false, true])(
     expect(configuredRoutes(bench)).toEqual(ALL);
   },
 );
+
+describe('the routes change during the up delay of the active NIC, which then fails again', () => {
+  const routeTo = (bench: Bench, destination: string): Route =>
+    bench.kernel.routes.find((route) => route.destination === destination)!;
+
+  const routesAfterFailover = (change: (bench: TakeoverBench) => void): string[] => {
+    const bench = new TakeoverBench().start();
+    bench.pass(3000);
+    bench.health('eth0', 'suspect', 'waiting');
+    change(bench);
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth0', false);
+    expect(bench.addresses('eth1')).toContain('10.77.0.1');
+    const moved = bench.kernel.routes.filter(({ nic }) => nic === 'eth1');
+    return configuredRoutes({ kernel: { routes: moved } } as Bench);
+  };
+
+  it('a replaced route moves in its new form', () => {
+    const routes = routesAfterFailover((bench) => {
+      const route = routeTo(bench, '0.0.0.0/0');
+      bench.kernel.apply({ do: 'delete-route', route });
+      bench.kernel.apply({ do: 'append-route', route: { ...route, gateway: '10.77.0.253' } });
+    });
+    expect(routes).toEqual(['0.0.0.0/0 10.77.0.253', ...ALL.slice(1)]);
+  });
+
+  it('a removed route is not forgotten, because the host may be configuring the NIC', () => {
+    const routes = routesAfterFailover((bench) => {
+      bench.kernel.apply({ do: 'delete-route', route: routeTo(bench, '0.0.0.0/0') });
+    });
+    expect(routes).toEqual(ALL);
+  });
+
+  it('a route that came and went is not recorded', () => {
+    const routes = routesAfterFailover((bench) => {
+      const route = { ...routeTo(bench, '10.9.0.0/16'), destination: '10.12.0.0/16' };
+      bench.kernel.apply({ do: 'append-route', route });
+      bench.observe();
+      bench.kernel.apply({ do: 'delete-route', route });
+    });
+    expect(routes).toEqual(ALL);
+  });
+});

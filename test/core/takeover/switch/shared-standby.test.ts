@@ -46,6 +46,23 @@ describe('one standby for two primaries', () => {
     expect(bench.events('mended').slice(1)).toEqual([]);
   });
 
+  it('a network that leaves a shared standby NIC neither takes nor ends the multicast groups of the other', () => {
+    const kernel = makeTypicalKernel();
+    kernel.nics['eth2']!.groups.push('239.8.8.8');
+    const bench = shared(['eth1'], kernel);
+    const joinedOn = (nic: string): string[] => kernel.nics[nic]!.joined.toSorted();
+    bench.carrier('eth0', false);
+    bench.carrier('eth2', false);
+    bench.pass(5000);
+    expect(joinedOn('eth1')).toEqual(['239.1.2.3', '239.8.8.8']);
+    bench.carrier('eth0', true);
+    bench.pass(5000);
+    expect(joinedOn('eth1')).toEqual(['239.8.8.8']);
+    expect(joinedOn('eth0')).not.toContain('239.8.8.8');
+    bench.carrier('eth2', true);
+    expect(joinedOn('eth1')).toEqual([]);
+  });
+
   it('when two networks on a shared standby NIC use the same subnet, the failback of one does not remove the address of the other', () => {
     const bench = shared(['eth1'], undefined, '10.77.0.9');
     for (const { settings } of Object.values(bench.kernel.nics)) settings['ipv4/conf/{nic}/promote_secondaries'] = '0';
