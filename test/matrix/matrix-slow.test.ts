@@ -1,5 +1,6 @@
 /**
- * Plays single and double faults, repairs and flapping links at every site, and requires that the client is served whenever a node can serve it.
+ * Plays single and double faults, repairs and flapping links at every site, and requires that the client is served whenever a node can serve it,
+ * and that the hosts keep their routes.
  * `BATON_SEED` selects another sample, and `BATON_REPEAT` a larger one.
  */
 import { createHash } from 'node:crypto';
@@ -63,7 +64,7 @@ describe.each(Object.entries(SITES))('at the site %s', (siteName, site) => {
     'the client is served after: %s',
     async (name) => {
       const result = await playCase(site, cases.get(name)!);
-      expect(result).toMatchObject({ isServed: true, ...(site.quorum && { twoHoldersMs: 0 }) });
+      expect(result).toMatchObject({ isServed: true, hostDamage: [], ...(site.quorum && { twoHoldersMs: 0 }) });
     },
   );
 });

@@ -11,6 +11,8 @@ export interface CaseResult {
   holders: string[];
   unansweredMs: number;
   twoHoldersMs: number;
+  /** The violations of rule S7, which says that the hosts keep their addresses and routes. */
+  hostDamage: string[];
 }
 
 /** The cluster has started by this time. */
@@ -21,7 +23,12 @@ const totalMs = (spans: { fromMs: number; toMs: number }[]): number =>
 
 export async function playCase(site: Site, history: History): Promise<CaseResult> {
   const endMs = endOf(history);
-  const report = await runScenario(parseScenario(scenarioText(site, history), 'case.yaml'), new SimulatorLab());
+  const hostDamage: string[] = [];
+  const report = await runScenario(parseScenario(scenarioText(site, history), 'case.yaml'), new SimulatorLab(), {
+    onViolated: ({ invariant, text }) => {
+      if (invariant === 'S7') hostDamage.push(text);
+    },
+  });
   if (report.broken !== undefined) throw new Error(report.broken);
   const gaps = report.outages
     .find(({ address }) => address === VIRTUAL_IP)!
@@ -33,5 +40,6 @@ export async function playCase(site: Site, history: History): Promise<CaseResult
     holders,
     unansweredMs: totalMs(gaps),
     twoHoldersMs: totalMs(report.twoHolders!.overlaps.filter(({ address }) => address === VIRTUAL_IP)),
+    hostDamage,
   };
 }

@@ -33,6 +33,7 @@ const IN_CI = [
   'left-is-enough',
   'taken-uncommitted',
   'started-without-offer',
+  'standby-routes-superseded',
 ];
 
 describe('the catalog of planted bugs', () => {

@@ -205,6 +205,20 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     seed: 1,
   },
   {
+    name: 'standby-routes-superseded',
+    plants: 'after a link loss, the routes on the standby interface count as replacements of the recorded ones',
+    edits: [
+      {
+        file: 'src/core/takeover/switch/link-loss.ts',
+        find: 'active.routes.map((route) => routeOnNic(originalRoute(route), active.nic, primary))',
+        replace: 'active.routes',
+      },
+    ],
+    caughtBy: ['S7'],
+    aim: 'both-links-return',
+    seed: 2,
+  },
+  {
     name: 'late-routes-left',
     plants:
       'routes added to the primary interface while a standby is active are not moved, and are lost with its address',

@@ -57,7 +57,10 @@ export function withoutNode(recorded: RecordedScenario, name: string): RecordedS
   const smaller = changed(
     redirectCleanupCommands(recorded, name),
     { ...cluster, nodes: without(cluster['nodes'], [name]), packages: Object.fromEntries(packages) },
-    { nodes: without(topology.nodes, [name]) as Scenario['topology']['nodes'] },
+    {
+      nodes: without(topology.nodes, [name]) as Scenario['topology']['nodes'],
+      routes: without(topology.routes, [name]) as Scenario['topology']['routes'],
+    },
   );
   const left = withoutStepsMatching(smaller, new RegExp(`\\b${name}\\b`));
   const { peace } = left;

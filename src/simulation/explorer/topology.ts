@@ -5,6 +5,7 @@ import type { Cluster } from '../../config/cluster.js';
 import { parseCluster } from '../../config/parse.js';
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { generateConfig } from './cluster-file.js';
+import { addHostRoutes } from './host-routes.js';
 import { chance, pick, pickWeighted } from './sampling.js';
 import { addStorageNetToConfig, addStorageNetToTopology } from './storage-network.js';
 import {
@@ -86,6 +87,8 @@ function generateCandidate(seed: number, random: Random): GeneratedCluster {
   const storage = isBeside ? addStorageNetToTopology(wiring.switches, wiring.nics) : null;
   const guest = generateGuest(random.stream('guest'), file, nodes, wiring.switches[0]!);
   const sessions = addDrain(random.stream('drain'), file);
+  const addressesAtBoot = chance(random.stream('boot'), 0.8);
+  const routes = addressesAtBoot ? addHostRoutes(random.stream('routes'), file, later) : {};
   const scenario = scenarioSchema.parse({
     title: `explored, seed ${seed}`,
     topology: {
@@ -101,7 +104,8 @@ function generateCandidate(seed: number, random: Random): GeneratedCluster {
       fences,
       ...(arbiter === 'etcd' && { arbiter: 'etcd' }),
       ...(chance(random.stream('cards'), 0.15) && { cards: 'physical' }),
-      addressesAtBoot: chance(random.stream('boot'), 0.8),
+      addressesAtBoot,
+      routes,
     },
     cluster: isBeside ? addStorageNetToConfig(file) : file,
     later: isBeside ? addStorageNetToConfig(later) : later,
