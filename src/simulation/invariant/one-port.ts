@@ -98,6 +98,8 @@ export class MacOnOnePortInvariant implements Invariant {
    * node answered for an address with that MAC.
    */
   readonly #lastSeen = new Map<string, Ms>();
+  /** Maps a node to the last time that it had no power. A boot gives each NIC its permanent MAC again. */
+  readonly #unpoweredAt = new Map<string, Ms>();
 
   constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
@@ -106,6 +108,7 @@ export class MacOnOnePortInvariant implements Invariant {
   changed(): void {
     const { cluster, nodes } = this.#facts;
     for (const node of nodes) if (this.#isGateless(node)) this.#lastSeen.set(node, this.#facts.now());
+    for (const node of nodes) if (!this.#facts.host(node).powered) this.#unpoweredAt.set(node, this.#facts.now());
     if (cluster.quorum !== 'none') return;
     for (const { mac, id } of floatingAddresses(cluster))
       if (mac !== undefined)
@@ -131,6 +134,8 @@ export class MacOnOnePortInvariant implements Invariant {
       if (!this.#isExcused(was, is)) this.#facts.violated('S8', describeMacFlap(was, is));
       return;
     }
+    const hasBooted = this.#facts.now() - (this.#unpoweredAt.get(to.node) ?? -Infinity) < WITHIN_MS;
+    if (hasBooted) return;
     // Check again later, because a bond logs its port change only after the move.
     this.#facts.after(WITHIN_MS, () => {
       if (isMacFlap(was, is, this.#recorded)) this.#facts.violated('S8', describeMacFlap(was, is));
