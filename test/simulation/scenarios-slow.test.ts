@@ -20,6 +20,7 @@ const RELEASE_ONLY: Record<string, string> = {
   'lossy-cable': 'It waits five minutes for the return to the repaired cable.',
   'lossy-path': 'It simulates a minute of loss between three nodes.',
   'move-target-read-only': 'It simulates five nodes for 28 s.',
+  'refused-strays': 'It waits ten minutes for a warning to end. CI runs refused-clients-give-up.',
   'voters-five': 'It simulates five nodes for 27 s. CI runs voters-three.',
   'voters-four': 'It simulates four nodes for 28 s. CI runs voters-three.',
 };
