@@ -57,6 +57,8 @@ export class MonotonicEpochInvariant implements Invariant {
     if (epoch === null || state === 'halted') return;
     const key = `${name} ${formatStateVersion(epoch)}`;
     const server = this.#served.get(key);
+    // A recording that begins mid-run lacks the start to which this stop belongs.
+    if (server === undefined && to === 'halting') return;
     if (server === node && (to !== 'starting' || this.#fenced.mayHoldOldLease(node))) return;
     if (server !== undefined && server !== node)
       this.#facts.violated(

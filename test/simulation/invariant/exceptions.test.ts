@@ -296,6 +296,16 @@ describe('S4 epochs only increase', () => {
   };
 
   it.each([
+    { why: 'a recording can begin after the start to which it belongs', to: 'halting', violations: 0 },
+    { why: 'it uses the outdated assignment', to: 'starting', violations: 1 },
+  ])('S4: `$to` after a newer start elsewhere gives $violations violations, because $why', ({ to, violations }) => {
+    const { facts, become } = fixture();
+    become('beta', 'starting', 2);
+    become('alpha', to, 1);
+    expect(facts.violations).toHaveLength(violations);
+  });
+
+  it.each([
     ['before its old lease is surely over', 900, 0],
     ['after its old lease is over', 1100, 1],
   ])(
