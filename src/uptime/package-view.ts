@@ -1,11 +1,11 @@
 /** Read-only queries for a package's current condition in a node's state. */
-import { findPackageAlarm } from '../core/placement/reporting/package-alarm.js';
+import { findPackageAlarmOnNode } from '../core/placement/reporting/package-alarm.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
 import { compareVersions, type Placement, type StateVersion } from '../core/membership/replication/cluster-state.js';
 import type { Node } from '../core/node.js';
-import type { Alarm } from '../core/status.js';
+import type { Alarm, ReachabilityStatus } from '../core/status.js';
 import type { LocalPackageState } from '../core/environment.js';
 import type { AvailabilityRecord } from '../core/reporting/availability.js';
 import type { Doubt } from '../core/reporting/status-details.js';
@@ -40,12 +40,20 @@ export function packageStateOnNode(
 }
 
 /** Returns the alarm, if any, that says that clients cannot use the package. */
-export function findPackageDownAlarm({ state }: Node, name: string): Alarm | undefined {
+export function findPackageDownAlarm(node: Node, name: string): Alarm | undefined {
+  const { packages } = node.state;
+  const where = currentPlacement(node, name)?.node;
   return (
-    findPackageAlarm(state.packages, 'net-down-nowhere-to-go', name) ??
-    findPackageAlarm(state.packages, 'check-failed-nowhere-to-go', name) ??
-    findPackageAlarm(state.packages, 'package-down', name)
+    findPackageAlarmOnNode(packages, 'net-down-nowhere-to-go', name, where) ??
+    findPackageAlarmOnNode(packages, 'check-failed-nowhere-to-go', name, where) ??
+    findPackageAlarmOnNode(packages, 'package-down', name, where)
   );
+}
+
+/** Returns the finding that a running package may be unreachable, for which the status calls its state unknown. */
+export function findReachabilityDoubt({ state }: Node, name: string): ReachabilityStatus | undefined {
+  const finding = state.reachability.packages[name]?.finding;
+  return finding?.state === 'doubtful' ? finding : undefined;
 }
 
 /** Returns the interfaces that this node can use for the network. */

@@ -17,6 +17,7 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   'cut-off': 'this node lost its peers and its ping targets together, so it was probably cut off from its network',
   'own-stall': 'batond was paused or starved of CPU time on this node',
   unheard: 'the active node sent no heartbeats, but may have kept serving clients',
+  'may-be-unreachable': 'the probes of the virtual IP failed, but nothing confirmed that clients did',
   kept: 'the cluster was in maintenance mode',
   'address-in-use': 'the virtual IPs were left to other software, such as keepalived',
 };

@@ -78,13 +78,7 @@ test("the outage of a systemd unit is dated by systemd's own timestamps", () => 
   };
   expect(monitor('inactive-period 2000000 3500000')).toMatchObject({ cause: 'restart', since: 2000, until: 3500 });
   expect(monitor('inactive-period 5000000 3500000')).toBeNull();
-  tracker.read({
-    at: 9000,
-    event: 'program',
-    package: 'db',
-    to: 'failed',
-    cause: 'failed',
-    evidence: { program: 'redis' },
-  });
+  const evidence = { program: 'redis' };
+  tracker.read({ at: 9000, event: 'program', package: 'db', to: 'failed', cause: 'failed', evidence }, () => 9000);
   expect(tracker.programsFailedAt('db')).toEqual([5000]);
 });

@@ -61,7 +61,7 @@ test.each<[string, Partial<LoggedEvent>, boolean]>([
     true,
   ],
   ['a repaired interface', { event: 'nic-health', from: 'suspect waiting', to: 'up', cause: 'up-delay-over' }, false],
-  ['a start on this node', { event: 'service', node: 'beta', peer: 'beta', from: 'starting', to: 'served' }, true],
+  ['a start on this node', { event: 'service', node: 'beta', peer: 'beta', from: 'starting', to: 'served' }, false],
   ['a start on another node', { event: 'service', node: 'beta', peer: 'alpha', from: 'starting', to: 'served' }, false],
   ['a recovery in place', { event: 'service', node: 'beta', peer: 'beta', from: 'down', to: 'served' }, false],
   ['an event of a newer version', { event: 'future' as LoggedEvent['event'] }, false],

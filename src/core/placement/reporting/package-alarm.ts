@@ -10,3 +10,18 @@ export function packageAlarmKey(what: AlarmName, name: string): string {
 export function findPackageAlarm({ alarms }: PackagesState, what: AlarmName, name: string): Alarm | undefined {
   return alarms[packageAlarmKey(what, name)];
 }
+
+/**
+ * Like `findPackageAlarm`, but ignores an alarm that the package stays on another node than `node`. A node that rejoins
+ * the cluster learns of a move before it evaluates its alarms again.
+ */
+export function findPackageAlarmOnNode(
+  state: PackagesState,
+  what: AlarmName,
+  name: string,
+  node: string | null | undefined,
+): Alarm | undefined {
+  const alarm = findPackageAlarm(state, what, name);
+  const staysOn = alarm?.details?.['staysOn'];
+  return staysOn === undefined || staysOn === node ? alarm : undefined;
+}
