@@ -1,7 +1,7 @@
 /**
- * Compares what each node reports about a simulated fault with what the client measured.
+ * Compares what each node reports with what the client measured, for double faults and for settings other than the defaults.
  *
- * In CI, test/uptime/partial-view-slow.test.ts and test/uptime/compute-report-slow.test.ts cover this feature.
+ * In CI, test/uptime/truth/truth-slow.test.ts covers this feature.
  * @module-tag release
  */
 import { expect, test } from 'vitest';
@@ -25,37 +25,16 @@ const healed =
     if (lasting) await cluster.lab.injectFault(lasting);
     await cluster.injectFor(fault, 8000);
   };
-const halt: FaultScript = async (cluster) => {
-  await cluster.lab.runCommand('beta', ['package', 'halt', 'web']);
-  await cluster.pass(3000, false);
-  await cluster.lab.runCommand('beta', ['package', 'start', 'web']);
-};
 const SERVICE = packageWithProgram({ service: { command: ['/lab/program', 'serve'], restarts: 1 } });
-const hang = healed({ fault: 'freeze', node: 'alpha' });
-const restart = once({ fault: 'slow-restart', node: 'alpha', forMs: 3000 });
-const stop = once({ fault: 'stop', node: 'alpha' });
 const die = once({ fault: 'program-die', node: 'alpha', package: 'web', nth: 1 });
 
 // The last two columns are the expected reports of alpha (the active node) and gamma: the outages, then the unknown
 // periods prefixed with a question mark. The second is omitted if they are the same.
 test.each<[string, object, FaultScript, string, string?]>([
-  ['the active node loses power', {}, healed(off('alpha')), 'at-most node-lost'],
-  ['the daemon on the active node hangs', {}, hang, 'at-most node-lost'],
-  ['the daemon on the active node restarts slowly', {}, restart, '?no-daemon', '?unheard'],
-  ['the daemon on the active node is stopped', {}, stop, '?no-daemon', ''],
-  [
-    'the daemon on the active node is stopped, and the package has a program',
-    SERVICE,
-    stop,
-    'about node-leaving, ?no-daemon',
-    'about node-leaving',
-  ],
-  ['a cable is pulled', {}, healed(cut('eth0')), 'at-least local-switch'],
   ['the active node is cut off from the network', {}, healed(cut('eth0'), cut('eth1')), 'at-most node-lost'],
   ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'about lease-over'],
   ['the active node dies and failover is manual', { failover: 'manual' }, healed(off('alpha')), 'at-most package-down'],
   ['a program dies', SERVICE, die, 'at-least restart'],
-  ['an operator stops the package', {}, halt, 'halted'],
 ])('the uptime reports match the downtime that the client measured when %s', async (_, web, script, ...expected) => {
   const cluster = await SimulatedCluster.start(makeDrillScenario(web));
   await script(cluster);
@@ -150,25 +129,6 @@ test('a node that was powered off learns of the outage from the others, whatever
   for (const node of NODES) expect(cluster.report(node).packages[0]!.uptime).toBeCloseTo(uptime!, 3);
   expect(moves).toMatchObject([{ from: 'alpha', to: 'beta', after: expect.any(String) as string }]);
   expect(cluster.report('gamma').packages[0]!.moves[0]).not.toHaveProperty('after');
-});
-
-test.each(NODES)('a restart of batond on %s adds no outage to the report of any node', async (restarted) => {
-  const cluster = await SimulatedCluster.start(makeDrillScenario(CHECKED));
-  await cluster.lab.injectFault({ fault: 'slow-restart', node: restarted, forMs: 3000 });
-  await cluster.pass(8000, false);
-  for (const node of NODES) expect(cluster.report(node).packages[0]).toMatchObject({ outages: [], moves: [] });
-});
-
-test('unreachability counts as downtime from the first failed probe', async () => {
-  const web = { checks: [{ http: 'http://127.0.0.1/' }], reachability: { failover: false } };
-  const cluster = await SimulatedCluster.start(makeDrillScenario(web));
-  await cluster.pass(6000, false);
-  await cluster.injectFor({ fault: 'block-service', node: 'alpha' }, 16_000);
-  for (const node of NODES) {
-    const { outages, outMs } = cluster.report(node).packages[0]!;
-    expect(outages).toMatchObject([{ cause: 'unreachable' }]);
-    expect(Math.abs(outMs - 16_000)).toBeLessThan(4100);
-  }
 });
 
 test.each([

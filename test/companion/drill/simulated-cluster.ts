@@ -73,11 +73,11 @@ export class SimulatedCluster {
     });
   }
 
-  static async start(scenario: Scenario): Promise<SimulatedCluster> {
+  static async start(scenario: Scenario, settleMs = 2500): Promise<SimulatedCluster> {
     const cluster = new SimulatedCluster();
     await cluster.#build(scenario);
     for (const node of Object.keys(scenario.topology.nodes)) await cluster.lab.startDaemon(node);
-    await cluster.lab.runUntil(cluster.lab.now() + 2500);
+    await cluster.lab.runUntil(cluster.lab.now() + settleMs);
     cluster.lab.begin();
     return cluster;
   }
@@ -101,7 +101,8 @@ export class SimulatedCluster {
     this.#lastEventAt = this.now;
   }
 
-  #markAlive(node: string): void {
+  /** Notes in the uptime log that the node's daemon runs, as batond does every ten seconds. */
+  markAlive(node: string): void {
     if (this.#daemon(node).runs)
       this.#logs[node]!.push({ event: 'alive', ...this.#stamp(node, this.#daemon(node).now()) });
   }
@@ -156,7 +157,7 @@ export class SimulatedCluster {
   }
 
   async injectFor(fault: Fault, forMs: number): Promise<void> {
-    for (const node of Object.keys(this.journals)) this.#markAlive(node);
+    for (const node of Object.keys(this.journals)) this.markAlive(node);
     await this.lab.injectFault(fault);
     await this.pass(forMs, false);
     await this.lab.clearFault(fault);
@@ -193,7 +194,7 @@ export class SimulatedCluster {
 
   /** Returns the node's uptime report for the whole simulation. */
   report(node: string) {
-    this.#markAlive(node);
+    this.markAlive(node);
     return computeReport(this.#logs[node]!, { from: 0, to: Infinity, now: Date.parse(this.#stamp(node, 0).time) });
   }
 
