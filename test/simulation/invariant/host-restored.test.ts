@@ -2,14 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { Host } from '../../../drivers/simulator/host/host.js';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { HostRestoredInvariant } from '../../../src/simulation/invariant/host-restored.js';
 import { loadScenario } from '../../../src/simulation/load.js';
+import { buildLab } from '../../kit/simulator.js';
 import { FakeFacts } from './fake-facts.js';
 
 async function fixture() {
-  const lab = new SimulatorLab({ seed: 1 });
-  await lab.build(loadScenario('scenarios/host-network/both-cables-return.yaml'));
+  const lab = await buildLab(loadScenario('both-cables-return'));
   await lab.runUntil(lab.now() + 5000);
   const facts = Object.assign(new FakeFacts(), { cluster: lab.clusterOf('alpha'), nodes: ['alpha'] });
   const rule = new HostRestoredInvariant(facts, lab);
