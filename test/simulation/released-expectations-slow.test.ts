@@ -1,5 +1,5 @@
 /**
- * Runs the scenario files of every release, as they are in git. The table in docs/operating/upgrading-older-versions.md lists the only ones
+ * Runs the scenario files of every release, as they are in git. The table in docs/operating/upgrading.md lists the only ones
  * that may fail. A scenario that means the same as one of this version, or of a later release, is not run a second time.
  *
  * In CI, test/simulation/earlier-wording-slow.test.ts covers this feature.
@@ -16,7 +16,7 @@ import { RELEASES, shippedScenarios, whyReleasesUnavailable, type Release } from
 
 /** Maps each listed scenario to the last release whose file fails. */
 function listedDifferences(): Map<string, Release> {
-  const page = readFileSync(new URL('docs/operating/upgrading-older-versions.md', packageRoot()), 'utf8');
+  const page = readFileSync(new URL('docs/operating/upgrading.md', packageRoot()), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith('Scenario files of earlier versions'))!;
   const rows = [...section.matchAll(/^\| `(.+?)` \| (\S+) \|/gm)];
   return new Map(rows.map(([, name, release]) => [name!, release as Release]));
