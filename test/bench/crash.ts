@@ -11,14 +11,19 @@ import { buildReadmeCluster, writePlainHaproxyConfig } from './web-scenarios.js'
 import { missingProgramHint, SITE_NODES, SITE_RESOURCE, withWebSite, type WebSiteFixture } from './web-site.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
-const SETUPS = ['baton', 'track_script', 'track_process', 'highest-priorities'] as const;
+const SETUPS = ['baton', 'baton-tuned', 'track_script', 'track_process', 'highest-priorities'] as const;
 const BUDGET_MS = 1000;
 const SETTLE_MS = 2000;
 /** Each kill happens at a random moment in its own share of this time, which is a multiple of every polling interval. */
 const PHASES_MS = 2000;
 const DEFAULT_ADVERT_INTERVAL_S = 1;
 
+/** Like keepalived's `track_process`, this check does not wait for a restart of the service. */
+const TUNED_CHECK = { every: '100ms', fall: 1 };
+
 type Setup = (typeof SETUPS)[number];
+
+const isBaton = (setup: string): setup is 'baton' | 'baton-tuned' => setup === 'baton' || setup === 'baton-tuned';
 
 /** The nodes share a process table, so each runs HAProxy under its own name. */
 const haproxyName = (node: string): string => `ha${process.pid}${node}`;
@@ -33,7 +38,7 @@ function tracking(setup: 'track_script' | 'track_process', node: string): Keepal
 
 /** Each run has a new cluster, because baton delays repeated failovers. */
 async function measureOutage(site: WebSiteFixture, setup: Setup, phaseMs: number): Promise<number> {
-  await buildReadmeCluster(site);
+  await buildReadmeCluster(site, setup === 'baton-tuned' ? TUNED_CHECK : {});
   const config = writePlainHaproxyConfig(site);
   const executable = execFileSync('which', ['haproxy'], { encoding: 'utf8' }).trim();
   const [active] = SITE_NODES.map((node): ChildProcess => {
@@ -42,11 +47,11 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phaseMs: number
     return site.spawn(node, link, '-db', '-f', config);
   });
   const kill = async (): Promise<number> => {
-    await (setup === 'baton' ? site.start() : site.startClient());
+    await (isBaton(setup) ? site.start() : site.startClient());
     await sleep(SETTLE_MS + phaseMs);
     return (await site.measure('beta', () => active!.kill('SIGKILL'))).outage;
   };
-  if (setup === 'baton') return kill();
+  if (isBaton(setup)) return kill();
   const addresses = [SITE_RESOURCE.address];
   return withKeepalived(site.lab, SITE_NODES, DEFAULT_ADVERT_INTERVAL_S, addresses, kill, (node) =>
     setup === 'highest-priorities'
@@ -70,7 +75,7 @@ export const crashBench: Bench = {
         log(`${setup}: ${ms.toFixed(0)} ms`);
       }
     const rows = Object.entries(outagesMs).map(([setup, values]) => [
-      setup === 'baton' ? setup : `keepalived with ${setup}`,
+      isBaton(setup) ? setup : `keepalived with ${setup}`,
       formatSpread(values, 0),
     ]);
     const medianMs = computeSpread(outagesMs.baton ?? [])?.median ?? 0;

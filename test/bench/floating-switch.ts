@@ -1,6 +1,7 @@
 /**
  * The outage that a client of a virtual IPv4 and IPv6 address sees when the active node's primary interface loses carrier.
- * baton moves the addresses to the standby interface. keepalived has no standby interface, so it fails over to the other node.
+ * baton moves the addresses to the standby interface, or to the other node if there is only one interface. keepalived has no
+ * standby interface, so it always fails over to the other node.
  *
  * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
  * interface failover, which is the one that users normally get.
@@ -20,7 +21,7 @@ import {
   withKeepalived,
   type KeepalivedNodeOptions,
 } from './keepalived.js';
-import { floatingAddresses, standbyNetwork } from './network.js';
+import { floatingAddresses, singleInterfaceNetwork, standbyNetwork, type SingleInterfaceOptions } from './network.js';
 import {
   outageSince,
   startBenchLab,
@@ -33,7 +34,7 @@ import { formatSpread, formatBenchTable } from './table.js';
 import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
-const GROUPS = ['baton', 'delayed', 'release', 'keepalived'] as const;
+const GROUPS = ['baton', 'delayed', 'one-interface', 'release', 'keepalived'] as const;
 const LAST_RELEASE = RELEASES.at(-1)!;
 const BUSY_LOOPS = 16;
 /** The virtual IPs of a dual-stack `standbyNetwork`. */
@@ -51,6 +52,8 @@ interface Outages {
 interface CarrierCase {
   name: string;
   cards: 'plain' | 'physical';
+  /** Present if the nodes have no standby interface. */
+  singleInterface?: SingleInterfaceOptions;
   /** The release of baton to run instead of this version. */
   release?: Release;
   /** Whether busy loops compete for the processors during the failover. */
@@ -66,6 +69,19 @@ const CASES: Record<(typeof GROUPS)[number], CarrierCase[]> = {
     { name: `baton, ${BUSY_LOOPS} busy loops`, cards: 'plain', isBusy: true },
   ],
   delayed: [{ name: 'baton, carrier event delayed by the kernel', cards: 'physical' }],
+  'one-interface': [
+    { name: 'baton, one interface', cards: 'plain', singleInterface: { hasHeartbeatLink: false, timing: 'default' } },
+    {
+      name: 'baton, one interface and a heartbeat link',
+      cards: 'plain',
+      singleInterface: { hasHeartbeatLink: true, timing: 'default' },
+    },
+    {
+      name: 'baton, one interface, a heartbeat link and fast timing',
+      cards: 'plain',
+      singleInterface: { hasHeartbeatLink: true, timing: 'fast' },
+    },
+  ],
   release: [
     { name: `baton ${LAST_RELEASE}, idle host`, cards: 'plain', release: LAST_RELEASE },
     { name: `baton ${LAST_RELEASE}, ${BUSY_LOOPS} busy loops`, cards: 'plain', release: LAST_RELEASE, isBusy: true },
@@ -118,13 +134,16 @@ async function cutPrimary(
 const isOwner = (lab: NamespacesLab, node: string): boolean =>
   FLOATING.every((address) => lab.currentOwner(address) === node);
 
-async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<Outages> {
+async function startDaemons(lab: NamespacesLab, { release }: CarrierCase): Promise<void> {
   for (const node of NODES) {
     // An interface failover first writes to the run directory, which is in memory on a real host (/run).
     await mountSmallStateDisk(lab.pathOf(node, 'run'));
-    if (bench.release) lab.install(node, buildRelease(bench.release));
+    if (release) lab.install(node, buildRelease(release));
     await lab.startDaemon(node);
   }
+}
+
+async function measureInterfaceFailover(lab: NamespacesLab, bench: CarrierCase): Promise<Outages> {
   await waitUntil(
     'a ready standby interface',
     async () => {
@@ -140,17 +159,15 @@ async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<Out
 }
 
 async function measureOnce(bench: CarrierCase): Promise<Outages> {
-  const lab = await startBenchLab(standbyNetwork(bench.cards, 'dual-stack'), false);
+  const { advertisementS, cards, keepalived = {}, singleInterface } = bench;
+  const network = singleInterface ? singleInterfaceNetwork(singleInterface) : standbyNetwork(cards, 'dual-stack');
+  const lab = await startBenchLab(network, false);
+  const measureNodeFailover = (): Promise<Outages> => cutPrimary(lab, bench, () => isOwner(lab, 'beta'));
   try {
-    if (bench.advertisementS === undefined) return await measureBaton(lab, bench);
-    return await withKeepalived(
-      lab,
-      NODES,
-      bench.advertisementS,
-      FLOATING,
-      () => cutPrimary(lab, bench, () => isOwner(lab, 'beta')),
-      () => bench.keepalived ?? {},
-    );
+    if (advertisementS !== undefined)
+      return await withKeepalived(lab, NODES, advertisementS, FLOATING, measureNodeFailover, () => keepalived);
+    await startDaemons(lab, bench);
+    return await (singleInterface ? measureNodeFailover() : measureInterfaceFailover(lab, bench));
   } finally {
     await destroyLab(lab);
   }

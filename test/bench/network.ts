@@ -172,6 +172,41 @@ export function standbyNetwork(cards: 'plain' | 'physical', families: 'ipv4' | '
   );
 }
 
+export interface SingleInterfaceOptions {
+  hasHeartbeatLink: boolean;
+  timing: TimingProfileName;
+}
+
+/** The nodes, the client and the virtual IPs of a dual-stack `standbyNetwork`, with one public interface on each node. */
+export function singleInterfaceNetwork({ hasHeartbeatLink, timing }: SingleInterfaceOptions): Scenario {
+  const floating = [...floatingAddresses(1), 'fd77::100'];
+  const wiring = { eth0: 'left', ...(hasHeartbeatLink && { hb0: 'heart' }) };
+  const node = (n: number) => ({
+    public: { primary: 'eth0', address: [`10.77.0.${n}/16`, `fd77::${n}/64`] },
+    ...(hasHeartbeatLink && { private1: { primary: 'hb0', address: `10.78.0.${n}/24` } }),
+  });
+  return scenario(
+    'single-interface',
+    {
+      switches: Object.values(wiring),
+      nodes: { alpha: wiring, beta: wiring },
+      clients: { client: { switch: 'left', addresses: [`${GATEWAY}/16`, 'fd77::fe/64'], probes: floating } },
+    },
+    {
+      timing,
+      nets: {
+        public: { heartbeat: 'public', targets: [GATEWAY] },
+        ...(hasHeartbeatLink && { private1: { heartbeat: 'private' } }),
+      },
+      nodes: { alpha: node(1), beta: node(2) },
+      quorum: 'none',
+      packages: {
+        web: { nodes: ['alpha', 'beta'], resources: floating.map((address) => ({ address, net: 'public' })) },
+      },
+    },
+  );
+}
+
 /** The virtual IP of the only package in `scaleNetwork`. */
 const SCALE_VIRTUAL_IP = '10.77.0.200';
 

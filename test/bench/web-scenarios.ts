@@ -47,12 +47,13 @@ export const README_CHECK = { http: 'http://127.0.0.1/health' };
 
 export const writePlainHaproxyConfig = (site: WebSiteFixture): string => site.write('haproxy.cfg', PLAIN_HAPROXY);
 
-/** Builds the cluster of the README's quick start. */
-export function buildReadmeCluster(site: WebSiteFixture): Promise<void> {
+/** Builds the cluster of the README's quick start. `checkSettings` holds further keys of its check. */
+export function buildReadmeCluster(site: WebSiteFixture, checkSettings: object = {}): Promise<void> {
   site.nodes = SITE_NODES;
   site.pinged = [];
   const nets = { public: { heartbeat: 'public', targets: ['10.77.0.254'] } };
-  return site.build({ checks: [README_CHECK], resources: [SITE_RESOURCE] }, 'default', { quorum: 'none', nets });
+  const checks = [{ ...README_CHECK, ...checkSettings }];
+  return site.build({ checks, resources: [SITE_RESOURCE] }, 'default', { quorum: 'none', nets });
 }
 
 /** Runs HAProxy on both nodes and lets a health check decide which node has the address. */
