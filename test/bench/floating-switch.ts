@@ -34,7 +34,7 @@ import { formatSpread, formatBenchTable } from './table.js';
 import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
-const GROUPS = ['baton', 'delayed', 'one-interface', 'release', 'keepalived'] as const;
+const GROUPS = ['baton', 'busy', 'delayed', 'one-interface', 'release', 'keepalived'] as const;
 const LAST_RELEASE = RELEASES.at(-1)!;
 const BUSY_LOOPS = 16;
 /** The virtual IPs of a dual-stack `standbyNetwork`. */
@@ -64,10 +64,8 @@ interface CarrierCase {
 }
 
 const CASES: Record<(typeof GROUPS)[number], CarrierCase[]> = {
-  baton: [
-    { name: 'baton, idle host', cards: 'plain' },
-    { name: `baton, ${BUSY_LOOPS} busy loops`, cards: 'plain', isBusy: true },
-  ],
+  baton: [{ name: 'baton, idle host', cards: 'plain' }],
+  busy: [{ name: `baton, ${BUSY_LOOPS} busy loops`, cards: 'plain', isBusy: true }],
   delayed: [{ name: 'baton, carrier event delayed by the kernel', cards: 'physical' }],
   'one-interface': [
     { name: 'baton, one interface', cards: 'plain', singleInterface: { hasHeartbeatLink: false, timing: 'default' } },
