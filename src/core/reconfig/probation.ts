@@ -18,7 +18,7 @@ import {
 } from '../membership/replication/cluster-state.js';
 import * as membership from '../membership/member.js';
 import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/quorum-switch.js';
-import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/elections/role.js';
+import { hasStoredVersion } from '../membership/elections/role.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
 import { withPackageOverride } from '../placement/candidates/eligibility.js';
 import { isDisabledByFailure } from '../placement/policies/failed-programs.js';
@@ -36,6 +36,7 @@ import {
 import { reachablePeers, type ReconfigContext, type RevisionProbationState } from './state.js';
 import { beginValidation, advanceValidation } from './validation.js';
 import { loadConfigText } from './config-transfer.js';
+import { latestPossibleLeaseExpiry } from '../membership/replication/coordinator-progress.js';
 
 /**
  * The time allowed for the previous configuration text to reach all nodes. The rollback then proceeds without the nodes

@@ -53,10 +53,9 @@ export function reproduceFailoverCountsInLab(
     for (const { node } of lab.network.daemons.values()) {
       const record = node?.state.membership.record;
       if (!record?.document) continue;
-      record.document = {
-        ...record.document,
-        orders: withPackageOverride(record.document.orders, name, { failovers }),
-      };
+      // A simulation may rewrite the record, which no stage of the node can.
+      const orders = withPackageOverride(record.document.orders, name, { failovers });
+      Object.assign(record, { document: { ...record.document, orders } });
     }
   }
   return [];

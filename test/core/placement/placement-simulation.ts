@@ -71,7 +71,7 @@ export class PlacementSimulation {
     const { document, nodes, released } = this.#snapshot;
     for (const [name, next] of Object.entries(change)) {
       const epoch = { term: 4, revision: this.changes.length };
-      document.placements[name] = { node: next.node, state: next.state, epoch };
+      Object.assign(document.placements, { [name]: { node: next.node, state: next.state, epoch } });
       for (const { jobs } of Object.values(nodes)) delete jobs[name];
       released[name] = next.state === 'halt';
       const there = nodes[next.node!]!;

@@ -83,7 +83,7 @@ describe('properties of placement for any cluster snapshot', () => {
           for (const [name, { node, state }] of Object.entries(change)) {
             const next = { node, state };
             const before = snapshot.document.placements[name]!.node;
-            snapshot.document.placements[name] = { ...next, epoch: { term: 4, revision: round } };
+            Object.assign(snapshot.document.placements, { [name]: { ...next, epoch: { term: 4, revision: round } } });
             for (const { jobs } of Object.values(snapshot.nodes)) delete jobs[name];
             if (next.state === 'run')
               snapshot.nodes[next.node!]!.jobs[name] = { state: 'running', epoch: null, held: true };

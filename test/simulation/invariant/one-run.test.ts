@@ -81,7 +81,7 @@ describe('S13 restart is hitless', () => {
     alpha.leaseLeftMs = 500;
     const machine = createStateMachine(facts);
     const placements = { web: { node: 'alpha', state: 'run' } };
-    machine.state.membership.record.document = { placements } as unknown as null;
+    Object.assign(machine.state.membership.record, { document: { placements } });
     const restart = (): void => rule.stepping('alpha', startedInput({ durable: {} }), machine);
     restart();
     return { facts, rule, alpha, restart };

@@ -5,7 +5,7 @@
  */
 import type { Input, Ms } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { advanceCommit, recordAck } from '../replication/commit.js';
+import { advanceCommit } from '../replication/commit.js';
 import {
   arbiterTimeoutMs,
   hastenElection,
@@ -54,6 +54,7 @@ import {
 import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/campaign.js';
 import { minElectionTimeoutMs } from '../elections/timeouts.js';
 import { adoptClusterState } from '../replication/adoption.js';
+import { ackReceived } from '../replication/coordinator-progress.js';
 
 /**
  * The maximum interval between writes to the etcd arbiter. Without them, nobody would notice that writes fail until a
@@ -246,7 +247,7 @@ function countVoteAsAck(context: MembershipContext, arbiter: ArbiterState): void
   if (ackedWithVoteAt === undefined) return;
   delete arbiter.ackedWithVoteAt;
   if (election.role !== 'coordinator' || seen === null) return;
-  recordAck(election, arbiterVoterKey(context.state)!, ackedWithVoteAt, seen.record.document.version);
+  ackReceived(election, arbiterVoterKey(context.state)!, ackedWithVoteAt, seen.record.document.version);
   advanceCommit(context, election);
 }
 
@@ -499,6 +500,6 @@ function countWrite(
     if (arbiter.disk === null && record.document.version.term === record.term) arbiter.ackedWithVoteAt = at;
   }
   if (purpose.for !== 'ack' || election.role !== 'coordinator') return;
-  recordAck(election, voter, isAckTooLateToServe(context, at) ? NEVER : at, record.document.version);
+  ackReceived(election, voter, isAckTooLateToServe(context, at) ? NEVER : at, record.document.version);
   advanceCommit(context, election);
 }

@@ -59,7 +59,8 @@ export function withoutRemovedPackages({ cluster }: NodeEnvironment, document: C
 export function adaptClusterStateToLocalConfig(env: NodeEnvironment, stored: ClusterState): ClusterState {
   const document = withRevisionResumed(stored);
   const { packages, fence } = env.cluster;
-  const { orders, placements } = withoutRemovedPackages(env, document);
+  const { orders, placements: remaining } = withoutRemovedPackages(env, document);
+  const placements = { ...remaining };
   delete orders.kept;
   // If the new configuration no longer allows a package on its node, remove the placement, since that node stops
   // serving when its lease expires. With `fence: none` nothing blocks its addresses then, so the node has to confirm

@@ -11,20 +11,20 @@ import { isRecord, isText, isTexts } from '../../base/guards.js';
  * node without state.
  */
 export interface StateVersion {
-  term: number;
-  revision: number;
+  readonly term: number;
+  readonly revision: number;
 }
 
 /** The arbiter's name in the list of voters. It is not a valid node name. */
 export const ARBITER_VOTER_NAME = '@arbiter';
 
 export interface Voter {
-  name: string;
+  readonly name: string;
   /**
    * The ID of the voter's durable record, as 32 hex digits. It is generated with the record, so a node that loses its
    * disk becomes a different voter.
    */
-  storageId: string;
+  readonly storageId: string;
 }
 
 /** The node that a package is leaving in a prepared or relayed move. */
@@ -199,41 +199,41 @@ export interface AppliedRevision extends Revision, RevisionOrigin {
 }
 
 export interface ClusterState {
-  version: StateVersion;
+  readonly version: StateVersion;
   /** The voters. `previous` is present during a voter change (joint consensus). */
-  voters: { next: Voter[]; previous?: Voter[] };
+  readonly voters: { next: Voter[]; previous?: Voter[] };
   /** The voters that left through a loan (rule V5), and have yet to get their votes back. It is absent if there are none. */
-  lentVoters?: Voter[] | undefined;
-  placements: Record<string, Placement>;
+  readonly lentVoters?: Voter[] | undefined;
+  readonly placements: Readonly<Record<string, Readonly<Placement>>>;
   /** The reasons for the placements. It is absent if the state was written by a version of baton that records none. */
-  reasons?: Record<string, PlacementReason>;
-  orders: OperatorOverrides;
+  readonly reasons?: Record<string, PlacementReason>;
+  readonly orders: OperatorOverrides;
   /** The nodes that have been fenced by fence agents or are due to be. */
-  fences?: Record<string, FenceRecord>;
+  readonly fences?: Record<string, FenceRecord>;
   /** The digest of the configuration file under which leases are granted. No lease is valid under any other file. */
-  digest: string;
+  readonly digest: string;
   /**
    * Set if the state was written with `quorum: none`. Its single voter then proves nothing about what other nodes have
    * decided.
    */
-  alone?: true;
+  readonly alone?: true;
   /**
    * Set together with `alone` while the cluster switches to a quorum. `nodes` are the nodes that may still lead alone
    * (rule F10). Once `leader` is set, only that node may (rule F12).
    */
-  toQuorum?: { nodes: string[]; leader?: string };
+  readonly toQuorum?: { nodes: string[]; leader?: string };
   /**
    * The time after which a lease that was granted under the configuration `digest` has certainly expired. If absent, a
    * node uses the value from its own configuration.
    */
-  overMs?: number;
+  readonly overMs?: number;
   /** The current configuration revision. It is absent if none was ever applied. */
-  file?: AppliedRevision;
+  readonly file?: AppliedRevision;
   /**
    * Maps each node that has announced a restart to the ID of the daemon run that gets a grace period for it (rule U1).
    * It is absent if there are none.
    */
-  restarts?: Record<string, string>;
+  readonly restarts?: Record<string, string>;
 }
 
 export const BLANK_VERSION: StateVersion = { term: -1, revision: 0 };
@@ -416,7 +416,7 @@ export function parseClusterState(value: unknown): ClusterState | null {
   const orders = parseOrders(value['orders']);
   if (version === null || version.term < 0 || next === null || previous === null || orders === null) return null;
   if (!isText(digest) || fences === null || (overMs !== undefined && !isValidDuration(overMs))) return null;
-  const placements: ClusterState['placements'] = {};
+  const placements: Record<string, Placement> = {};
   for (const [name, found] of Object.entries(value['placements'])) {
     const placement = parsePlacement(found);
     if (placement === null) return null;

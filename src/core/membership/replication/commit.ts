@@ -1,11 +1,9 @@
 /** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
 import { assert } from '../../base/assert.js';
 import type { Cause } from '../../reporting/cause.js';
-import type { Ms } from '../../input.js';
 import {
   BLANK_VERSION,
   compareVersions,
-  newerVersion,
   formatStateVersion,
   type ClusterState,
   type Placement,
@@ -15,6 +13,7 @@ import { updateDurableRecord } from './durable.js';
 import { isQuorum, voterNames } from '../voters/quorum.js';
 import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from '../state.js';
 import { moveOf } from '../moves/move.js';
+import { roundBecameDue, versionCommitted, versionProposed } from './coordinator-progress.js';
 
 /** Creates the next version of the cluster state. It is sent to all nodes while it is being stored locally. */
 export function appendClusterState(
@@ -29,22 +28,9 @@ export function appendClusterState(
   const newest = clusterStateVersionInRecord(state.record);
   assert(cause === 'elected' || compareVersions(election.committed, newest) === 0, 'one change at a time (rule C3)');
   const version = { term, revision: newest.revision + 1 };
-  election.cause = cause;
-  election.proposedAt = context.now;
-  election.before = document;
+  versionProposed(election, context.now, cause, document);
   updateDurableRecord(context, { document: { ...content, version } });
-  election.roundWanted = true;
   return version;
-}
-
-export function recordAck(election: CoordinatorState, voter: VoterKey, sentAt: Ms, version: StateVersion): void {
-  const known = election.acked[voter];
-  if (known === undefined) {
-    election.acked[voter] = { sentAt, version: newerVersion(BLANK_VERSION, version) };
-    return;
-  }
-  known.sentAt = Math.max(known.sentAt, sentAt);
-  known.version = newerVersion(known.version, version);
 }
 
 /**
@@ -57,13 +43,13 @@ export function advanceCommit({ state, now, out }: MembershipContext, election: 
   const has = (voter: VoterKey): boolean =>
     compareVersions(election.acked[voter]?.version ?? BLANK_VERSION, document.version) >= 0;
   if (!isQuorum(document.voters, has)) return;
-  election.committed = document.version;
+  versionCommitted(election, document.version);
   // Announce the commit immediately, because a package's new owner may start it only after learning of the commit. In a
   // prepared move (rule C7), the old owner is notified first instead, and the new one after the package is released.
   const placed = changedPlacements(election.before, document);
   const isPrepared = (placement: Placement): boolean =>
     moveOf(placement).is === 'prepared' && compareVersions(placement.epoch, document.version) === 0;
-  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) election.roundWanted = true;
+  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) roundBecameDue(election);
   const evidence = { version: formatStateVersion(document.version), ...differences(election.before, document, placed) };
   out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: election.cause, evidence } });
 }

@@ -36,16 +36,21 @@ export function parseDurableRecord(value: unknown): DurableRecord | null {
   return { storageId, term: term as number, votedFor: voted, document: stored };
 }
 
+/** Returns the two records as fields that this file may replace. */
+function writable(state: MembershipState): { record: DurableRecord; durable: DurableRecord | null } {
+  return state;
+}
+
 /** Loads the durable record at daemon startup. Without a valid record, the node becomes a new voter (rule P2). */
 export function restoreDurableRecord(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
   const { env, state, now, out } = context;
   const found = parseDurableRecord(input.durable);
   if (found !== null) {
-    state.record = found;
-    state.durable = found;
+    writable(state).record = found;
+    writable(state).durable = found;
     return;
   }
-  state.record = { storageId: generateStorageId(env), term: 0, votedFor: null, document: null };
+  writable(state).record = { storageId: generateStorageId(env), term: 0, votedFor: null, document: null };
   store(context);
   const damaged = input.damaged || input.durable !== null;
   const cause = damaged ? 'record-damaged' : 'no-record';
@@ -62,7 +67,7 @@ export function updateDurableRecord(context: MembershipContext, part: Partial<Du
   const { term = state.record.term } = part;
   assert(term >= state.record.term, 'the term never decreases');
   assert(part.votedFor === undefined || term > state.record.term, 'a vote changes only together with the term');
-  state.record = { ...state.record, ...part };
+  writable(state).record = { ...state.record, ...part };
   store(context);
 }
 
@@ -107,7 +112,7 @@ export function handleDurableWriteResult(
   const write = state.storage.pending.findLast((pending) => pending.id <= id);
   if (write === undefined) return;
   if (failed === undefined) {
-    state.durable = write.record;
+    writable(state).durable = write.record;
     writeSucceeded(state.storage, write, now);
     if (state.election.role === 'candidate')
       postponeElectionUntil(state.campaign, now + slowDiskAllowanceMs(env, state));

@@ -6,13 +6,13 @@ const RETRY_MS: Ms = 1000;
 
 /** The persistent state of a voter, which is always written as one whole file. */
 export interface DurableRecord {
-  storageId: string;
+  readonly storageId: string;
   /** The highest term that this voter has seen. */
-  term: number;
+  readonly term: number;
   /** The candidate that this voter voted for in that term, if any. */
-  votedFor: Voter | null;
+  readonly votedFor: Voter | null;
   /** The newest stored cluster state, whether or not it is committed. It is null on a node without state. */
-  document: ClusterState | null;
+  readonly document: ClusterState | null;
 }
 
 interface PendingWrite {

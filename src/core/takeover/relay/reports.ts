@@ -155,7 +155,7 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
     drain?: [number, Ms],
   ): void => {
     const key = `${to} ${step} ${formatStateVersion(epoch)}`;
-    const report = reports.get(key) ?? { to, step, epoch, macs: {}, packages: [] };
+    const report: RelayReport & { to: string } = reports.get(key) ?? { to, step, epoch, macs: {}, packages: [] };
     reports.set(key, report);
     const index = packageIndex(env.cluster, name);
     const uncovered = drain && relays.outgoing[name]!.uncovered;

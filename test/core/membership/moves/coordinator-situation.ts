@@ -50,17 +50,19 @@ export function coordinatorIn(situation: Situation): MembershipContext {
   for (const node of ['beta', 'gamma'] as const) {
     const { health = 'alive', isSilent, hasLease = true, holds = true, isBehind } = situation[node] ?? {};
     state.peers[node]!.health = health;
-    election.leaseBounds[node] = hasLease ? now + 1 : now - 5000;
+    Object.assign(election.leaseBounds, { [node]: hasLease ? now + 1 : now - 5000 });
     Object.assign(election.answered[node]!, {
       at: isSilent ? now - 5000 : now,
       held: holds ? ['web'] : [],
       version: isBehind ? SOURCE_EPOCH : EPOCH,
     });
   }
-  const document = structuredClone(state.record.document!);
-  document.placements = placement === null ? {} : { web: placement };
+  const document = {
+    ...structuredClone(state.record.document!),
+    placements: placement === null ? {} : { web: placement },
+  };
   if (situation.isInMaintenance) document.orders.kept = { phase: 'on', nodes: ['beta'] };
-  state.record.document = document;
+  Object.assign(state.record, { document });
   if (betaFenced)
     state.fencing.nodes['beta'] = {
       does: 'fence',

@@ -114,9 +114,9 @@ test.each<[string, Silence, number]>([
   ['a later term of a lone node does', { health: 'lost', kind: 'solo' }, 5100],
 ])('C6b: after an election at 5000 ms, %s', (_, { repliedAt, kind, ...peer }, lostAt) => {
   const { env, state } = coordinatorIn(kind ? { kind } : {});
-  const election = { ...(state.election as CoordinatorState), since: 5000 };
+  const coordinator = state.election as CoordinatorState;
+  const answered = repliedAt === undefined ? {} : { beta: { ...coordinator.answered['beta']!, at: repliedAt } };
+  const election = { ...coordinator, since: 5000, answered };
   Object.assign(state.peers['beta']!, peer);
-  if (repliedAt === undefined) delete election.answered['beta'];
-  else election.answered['beta']!.at = repliedAt;
   expect(nodeLostAt(env, state, election, 'beta')).toBe(lostAt);
 });

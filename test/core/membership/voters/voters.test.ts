@@ -43,8 +43,8 @@ function wanted({
   arbiter = STORAGE_IDS[ARBITER_VOTER_NAME]!,
   seenAt = 1000,
 }: Case): string | null {
-  const document: ClusterState = { ...makeClusterState(makeVersion(1, 1), {}, present) };
-  document.orders = { ...document.orders, removedNodes: removed };
+  const initial = makeClusterState(makeVersion(1, 1), {}, present);
+  const document: ClusterState = { ...initial, orders: { ...initial.orders, removedNodes: removed } };
   const bench = new MembershipBench({ mode, record: { term: 1, document } });
   const { state, env, now } = bench;
   if (state.arbiter) Object.assign(state.arbiter, { storageId: arbiter, answeredAt: seenAt });

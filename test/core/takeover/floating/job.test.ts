@@ -15,7 +15,9 @@ const CHANGES = {
   'stop-order': (bench) => bench.place({ web: 5 }, null, 'halt'),
   moved: (bench) => bench.place({}),
   source: (bench) =>
-    (bench.servingPermission.document!.placements['web']!.giver = { node: 'alpha', epoch: versionInFirstTerm(5) }),
+    Object.assign(bench.servingPermission.document!.placements['web']!, {
+      giver: { node: 'alpha', epoch: versionInFirstTerm(5) },
+    }),
   shutdown: (bench) => Object.assign(bench.state, { stopping: { phase: 'surrendering' } }),
   failure: (bench) => (bench.job().failure = 'here'),
   adopting: (bench) => (bench.state.floating.adopting = ['web']),
