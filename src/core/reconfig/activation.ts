@@ -186,7 +186,7 @@ export function logConfigActivated(context: ReconfigContext): void {
     cause: departs !== undefined ? 'no-coordinator' : (cause ?? 'heard'),
     evidence,
   });
-  for (const key of ['file-not-taken', 'file-outdated', 'file-stays']) clearAlarm(context, key);
+  for (const key of ['file-not-taken', 'file-outdated', 'file-stays'] as const) clearAlarm(context, key);
 }
 
 /**

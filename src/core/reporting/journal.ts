@@ -9,6 +9,7 @@ import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from '../st
 import { type AlarmFacts } from './alarm.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { JournalEvent } from '../event-catalog.js';
+import type { AlarmKey } from './alarm-key.js';
 
 /** The number of recent decisions to keep, which is enough for `baton why`. */
 const DECISIONS_KEPT = 100;
@@ -59,7 +60,7 @@ export function recordDecision(
 /** Raises the alarm with that key. If it is already raised, it is only updated and no event is logged. */
 export function raiseAlarm<Code extends AlarmName>(
   context: Context & { env: NodeEnvironment },
-  key: string,
+  key: AlarmKey<NoInfer<Code>>,
   what: Code,
   facts: AlarmFacts[Code],
   evidence?: object,
@@ -72,7 +73,7 @@ export function raiseAlarm<Code extends AlarmName>(
   if (known === undefined) logEvent(context, alarmEvent('alarm-raised', now, alarm, evidence));
 }
 
-export function clearAlarm(context: Context, key: string, evidence?: object): void {
+export function clearAlarm(context: Context, key: AlarmKey, evidence?: object): void {
   const { state, now } = context;
   // Usually there are no alarms, and checking for that is cheaper than looking up a newly concatenated key.
   const known = hasAlarms(state) ? state.alarms[key] : undefined;
@@ -130,8 +131,10 @@ export function hasAlarms({ alarms }: Context['state']): boolean {
   return false;
 }
 
-export function clearAlarmsWhere(context: Context, isOver: (alarm: Alarm, key: string) => boolean): void {
-  for (const [key, alarm] of Object.entries(context.state.alarms)) if (isOver(alarm, key)) clearAlarm(context, key);
+export function clearAlarmsWhere(context: Context, isOver: (alarm: Alarm, key: AlarmKey) => boolean): void {
+  for (const [key, alarm] of Object.entries(context.state.alarms) as [AlarmKey, Alarm][]) {
+    if (isOver(alarm, key)) clearAlarm(context, key);
+  }
 }
 
 /** Clears the alarms about things that were removed from the configuration file. */

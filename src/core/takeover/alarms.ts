@@ -5,18 +5,19 @@
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import type { TakeoverContext } from './context.js';
 import type { AlarmFacts } from '../reporting/alarm.js';
+import type { AlarmKey } from '../reporting/alarm-key.js';
 
 export { logEvent, recordDecision } from '../reporting/journal.js';
 
 export function raiseTakeoverAlarm<Code extends keyof AlarmFacts>(
   context: TakeoverContext,
-  key: string,
+  key: AlarmKey<NoInfer<Code>>,
   what: Code,
   facts: AlarmFacts[Code],
 ): void {
   raiseAlarm(context, key, what, facts, { about: key });
 }
 
-export function clearTakeoverAlarm(context: TakeoverContext, key: string): void {
+export function clearTakeoverAlarm(context: TakeoverContext, key: AlarmKey): void {
   clearAlarm(context, key, { about: key });
 }

@@ -24,17 +24,17 @@ class Stage {
 describe('an alarm', () => {
   test('an alarm is logged once when it is raised and once when it is cleared', () => {
     const stage = new Stage();
-    raiseAlarm(stage, 'lost beta', 'node-lost', { node: 'beta' });
+    raiseAlarm(stage, 'node-lost beta', 'node-lost', { node: 'beta' });
     const entry = { at: 1000, event: 'alarm-raised', peer: 'beta', cause: 'node-lost' };
     expect(stage.journal()).toEqual([{ ...entry, evidence: { text: 'text of node-lost' } }]);
     stage.now = 1500;
-    raiseAlarm(stage, 'lost beta', 'node-lost', { node: 'beta' });
+    raiseAlarm(stage, 'node-lost beta', 'node-lost', { node: 'beta' });
     expect(stage.journal()).toEqual([]);
-    clearAlarm(stage, 'lost beta');
+    clearAlarm(stage, 'node-lost beta');
     const evidence = { text: 'text of node-lost', forMs: 500 };
     expect(stage.journal()).toEqual([{ ...entry, at: 1500, event: 'alarm-cleared', evidence }]);
     expect(stage.state.alarms).toEqual({});
-    clearAlarm(stage, 'lost beta');
+    clearAlarm(stage, 'node-lost beta');
     expect(stage.journal()).toEqual([]);
   });
 
@@ -72,8 +72,8 @@ describe('an alarm', () => {
   test('an alarm has its subject, its details and its advice apart, and its event names the subject', () => {
     const stage = new Stage();
     stage.env = { ...stage.env, wording: ENGLISH };
-    raiseAlarm(stage, 'key', 'ran-twice', { package: 'db', nodes: ['alpha', 'beta'] });
-    const { about, details, text, statement, command } = stage.state.alarms['key']!;
+    raiseAlarm(stage, 'ran-twice db', 'ran-twice', { package: 'db', nodes: ['alpha', 'beta'] });
+    const { about, details, text, statement, command } = stage.state.alarms['ran-twice db']!;
     expect([about, details]).toEqual([{ package: 'db' }, { nodes: ['alpha', 'beta'] }]);
     expect(command).toBe('baton package reset-failed db');
     expect(text).toBe(`${statement}. Check its data, and then run: ${command}`);
@@ -83,7 +83,7 @@ describe('an alarm', () => {
   test('a removed name clears the alarms about it, and none whose key merely contains it', () => {
     const stage = new Stage();
     raiseAlarm(stage, 'gate refused', 'gate-refused', { error: 'EPERM' });
-    raiseAlarm(stage, 'lost', 'node-lost', { node: 'gate' });
+    raiseAlarm(stage, 'node-lost gate', 'node-lost', { node: 'gate' });
     clearAlarmsForRemovedSubjects(stage, new Set(['gate']));
     expect(Object.keys(stage.state.alarms)).toEqual(['gate refused']);
     expect(stage.out.at(-1)).toMatchObject({ entry: { event: 'alarm-cleared', cause: 'node-lost', peer: 'gate' } });

@@ -10,6 +10,7 @@ import type { Ms } from '../../input.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';
 import { NEVER, type HealthContext } from '../state.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The interval between clock reports to a peer. */
 const REPORT_INTERVAL_MS: Ms = 2000;
@@ -124,7 +125,7 @@ export function clearClockRateAlarm(context: HealthContext, peer: PeerState): vo
   clearAlarm(context, alarmKey(peer));
 }
 
-function alarmKey({ node }: PeerState): string {
+function alarmKey({ node }: PeerState): AlarmKey<'clock-rate'> {
   return `clock-rate ${node}`;
 }
 

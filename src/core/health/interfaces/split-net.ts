@@ -26,7 +26,7 @@ export function updateSplitAlarms(context: HealthContext): void {
     const net = state.nets[name]!;
     const { split } = net;
     const peers = split === undefined ? [] : peersBeyondSplit(context, net, split.hostHeardAt);
-    const key = `net-split ${name}`;
+    const key = `net-split ${name}` as const;
     if (split === undefined || peers.length === 0) {
       if (split !== undefined) split.since = null;
       clearAlarm(context, key);

@@ -22,7 +22,7 @@ export function updateSpeedAlarms(context: HealthContext): void {
       const { highestMbps, reading } = device;
       const { name, speedMbps } = reading;
       const isHalfDuplex = reading.duplex === 'half';
-      const key = `link-slow ${name}`;
+      const key = `link-slow ${name}` as const;
       // A device is compared only with its own past, because a standby or a bond's port may be slower on purpose.
       if (raised.has(key) || !(isHalfDuplex || (speedMbps ?? highestMbps) < highestMbps)) continue;
       raised.add(key);

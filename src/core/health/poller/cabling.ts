@@ -8,6 +8,7 @@ import { findCablingErrors, buildLayer2Segments } from './segment.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthContext } from '../state.js';
 import type { SegmentNic, CablingFinding } from '../../reporting/alarm.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /**
  * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless
@@ -62,7 +63,8 @@ export function updateCablingAlarms(context: HealthContext): void {
     miscabled.since = now;
   }
   if (!isOver && now - miscabled.since < POLLS_UNTIL_ALARM * pollMs) return;
-  clearAlarmsWhere(context, ({ what }, key) => what === 'cabling' && !findings.has(key));
+  const keys = new Set<AlarmKey>(findings.keys());
+  clearAlarmsWhere(context, ({ what }, key) => what === 'cabling' && !keys.has(key));
   for (const [key, finding] of findings) {
     const [card] = finding.kind === 'swapped' ? finding.cards : finding.kind === 'misplaced' ? [finding.card] : [];
     raiseAlarm(context, key, 'cabling', { net: finding.kind === 'joined' ? finding.nets[0] : card?.net, finding });
@@ -71,7 +73,7 @@ export function updateCablingAlarms(context: HealthContext): void {
 }
 
 /** Identifies a finding, regardless of the order in which its interfaces were seen. */
-function alarmKey(finding: CablingFinding): string {
+function alarmKey(finding: CablingFinding): AlarmKey<'cabling'> {
   const names = (cards: readonly SegmentNic[]): string =>
     cards
       .map(({ node, nic }) => `${node}/${nic}`)

@@ -99,7 +99,7 @@ export function updateClonedNodeAlarms(context: HealthContext): void {
   for (const node in state.sessions) {
     const session = state.sessions[node]!;
     if (session.copy === null) continue;
-    const key = `node-copied ${node}`;
+    const key = `node-copied ${node}` as const;
     if (session.copy.at > over) {
       const { nic, mac } = session.copy;
       raiseAlarm(context, key, 'node-copied', { node, on: nic, first: state.macs[nicKey(node, nic)], second: mac });

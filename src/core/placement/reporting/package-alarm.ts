@@ -3,7 +3,7 @@ import type { AlarmName } from '../../reporting/cause.js';
 import type { Alarm } from '../../status.js';
 import type { PackagesState } from '../state.js';
 
-export function packageAlarmKey(what: AlarmName, name: string): string {
+export function packageAlarmKey<Code extends AlarmName>(what: Code, name: string): `${Code} ${string}` {
   return `${what} ${name}`;
 }
 

@@ -24,11 +24,12 @@ import { activeNicForNet } from '../host/own-nets.js';
 import { hasValidLease, isPlacedHere } from './serving-permission.js';
 import type { FirstClaimsState } from './state.js';
 import { isSilent, advanceProbe, addressesToProbe } from './first-claim-probe.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The other nodes begin to probe only when the package's own node should have started it. */
 const STANDBY_DELAY_MS: Ms = 500;
 
-const alarmKey = (name: string): string => `in use ${name}`;
+const alarmKey = (name: string): AlarmKey<'address-in-use'> => `in use ${name}`;
 
 /** `inherited` lists the virtual IPs that other software was serving on this host when the daemon started. */
 export function enableFirstClaimChecks({ env, state }: TakeoverContext, inherited: readonly string[]): void {

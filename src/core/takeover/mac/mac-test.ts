@@ -33,6 +33,7 @@ import { countDroppedInput } from '../state.js';
 import { isMacvlanInUse, isMacUnusedOnOtherNics } from './macvlan.js';
 import type { MacReachabilityTest, MacReachabilityTestsState } from './state.js';
 import { handleMacTestRequest, answerMacTestRequests, recordMacTestFrame } from './test-listener.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The times at which test frames are sent after the start of an attempt. There are several because one may be lost. */
 const ROUNDS: readonly Ms[] = [0, 50, 150];
@@ -135,7 +136,7 @@ export function macTestAlarmKey({
   net,
   mac,
   nic,
-}: Pick<MacReachabilityTest, 'of' | 'net' | 'mac' | 'nic'>): string {
+}: Pick<MacReachabilityTest, 'of' | 'net' | 'mac' | 'nic'>): AlarmKey<'mac-refused'> {
   return of === 'follow' ? `mac ${net}` : `mac ${mac} ${nic}`;
 }
 

@@ -16,6 +16,7 @@ import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../b
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import type { ClaimState, ProviderTarget } from './state.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 const POLL_FIRST_MS: Ms = 500;
 const POLL_LONGEST_MS: Ms = 5000;
@@ -32,7 +33,7 @@ export const FAILURES_UNTIL_ALARM = 2;
 export const isConfirmed = ({ provider }: ProviderContext, { key }: ProviderTarget): boolean =>
   key in provider.confirmed;
 
-export const failingAlarmKey = (key: string): string => `provider-failing ${key}`;
+export const failingAlarmKey = (key: string): AlarmKey<'provider-failing'> => `provider-failing ${key}`;
 
 /** Begins to look after an address whose package has started to run on this node. */
 export function beginClaim(context: ProviderContext, target: ProviderTarget): ClaimState {

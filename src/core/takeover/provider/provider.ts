@@ -12,10 +12,11 @@ import type { ProviderContext } from './context.js';
 import { startDueProviderCommands } from './pacing.js';
 import { advanceStandbyTests } from './standby-test.js';
 import { providerTargets } from './state.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 const UNCONFIRMED_ALARM_AFTER_MS: Ms = 10_000;
 
-const unconfirmedAlarmKey = (key: string): string => `provider-unconfirmed ${key}`;
+const unconfirmedAlarmKey = (key: string): AlarmKey<'provider-unconfirmed'> => `provider-unconfirmed ${key}`;
 
 /** `leaseEnd` is null if this node has no lease. That includes maintenance mode, in which no command runs. */
 export function advanceProviderAddresses(

@@ -10,11 +10,12 @@ import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from
 import { FAILURES_UNTIL_ALARM, RETRY_AFTER_MAX_MS, retryDelayMs } from './claim.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import { providerTargets, type ProviderTarget, type StandbyTest } from './state.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** A node that has just started may be about to get the package, and then needs no test. */
 const FIRST_TEST_AFTER_MS: Ms = 1000;
 
-const alarmKey = (account: string): string => `provider-test ${account}`;
+const alarmKey = (account: string): AlarmKey<'provider-failing'> => `provider-test ${account}`;
 
 const targetsByAccount = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ProviderTarget[]> => {
   const accounts = new Map<string, ProviderTarget[]>();

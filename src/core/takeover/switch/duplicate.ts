@@ -42,7 +42,7 @@ export function reportDuplicateAddresses(
   { nic, addresses }: NicObservation,
   found: string[],
 ): void {
-  const key = `duplicate ${net.net}`;
+  const key = `duplicate ${net.net}` as const;
   const here = found.filter((local) => addresses.some((address) => address.local === local));
   net.askAgainAt = here.length === 0 ? null : (net.askAgainAt ?? context.now + DAD_RETRY_MS);
   if (here.length > 0)

@@ -114,7 +114,7 @@ function sendDueProbes({ env, now, out }: TakeoverContext, net: NetState): void 
 
 function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
   const { env, now } = context;
-  const key = `address-missing ${net.net}`;
+  const key = `address-missing ${net.net}` as const;
   const problems = own.addresses.flatMap((prefix) => {
     const found = present.find(({ local }) => local === prefix.address);
     if (found) delete net.ownAddresses.taken?.[prefix.address];
@@ -154,7 +154,7 @@ function findProblem(
 function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
   const { now } = context;
   if (net.ownAddresses.claims === undefined) return;
-  const key = `own-conflict ${net.net}`;
+  const key = `own-conflict ${net.net}` as const;
   const claims = Object.entries(net.ownAddresses.claims).filter(
     ([address, { mac, lastAt }]) =>
       now < lastAt + CLAIM_DURATION_MS &&

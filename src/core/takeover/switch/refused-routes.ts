@@ -83,7 +83,7 @@ export function pruneRefusedRoutes(
 ): void {
   net.refusedRoutes = routesRefusedOn(net, to).filter(({ until }) => until > plannedAt);
   forgetUnwanted(own, net, net.nicConfig, to);
-  const key = `switch-failed ${net.net}`;
+  const key = `switch-failed ${net.net}` as const;
   const lacking = routesRefusedOn(net, to).map(({ destination, why }) => ({ destination, why }));
   if (lacking.length === 0) clearTakeoverAlarm(context, key);
   else raiseTakeoverAlarm(context, key, 'switch-failed', { kind: 'routes', net: net.net, to, routes: lacking });
