@@ -5,6 +5,7 @@ import { pluralize } from '../render/text/words.js';
 import type { TimelineLine } from './report.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
+import { joinWithAnd } from '../render/text/words.js';
 
 /** Everything that was recorded during one step of the demo, which lasts from one printed headline to the next. */
 export interface DemoStep {
@@ -30,11 +31,6 @@ type Entry = NonNullable<TimelineLine['entry']>;
 
 /** A node whose last answer is more recent than this may still be answering. */
 const STILL_ANSWERING_MS: Ms = 200;
-
-/** Joins items into a list such as `alpha, beta and gamma`. */
-export function joinWithAnd(items: readonly string[]): string {
-  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;
-}
 
 /** Formats a package with its addresses, such as `web (10.77.0.100, fd77::100)`. */
 export function packageLabel({ packages }: ScenarioLayout, name: string): string {

@@ -3,7 +3,6 @@ import type { DemoStartInfo } from '../../simulation/demo.js';
 import {
   describeActions,
   describeClientOutages,
-  joinWithAnd,
   outageBetween,
   packageLabel,
   findPackageForEvent,
@@ -15,7 +14,7 @@ import type { Ms } from '../../core/input.js';
 import { scenarioVerdictText } from './scenario-text.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable, type TableColumn } from '../../render/text/table.js';
-import { formatCount } from '../../render/text/words.js';
+import { formatCount, joinWithAnd } from '../../render/text/words.js';
 
 const TIME_WIDTH = 10;
 

@@ -26,6 +26,7 @@ interface RaisedEvent extends Report {
   id: string;
   /** The wall clock time at which the problem began. */
   beganAt: number;
+  /** The content of the message. The name of this field is stored. */
   news: NotificationContent;
   isShared: boolean;
   /** The subject of the recovery. Version 0.3.0 stored null for a stopped node. */
@@ -58,6 +59,8 @@ function isCriticalFor(news: NotificationContent, name?: string): boolean {
   const { event, severity = NOTIFY_EVENTS[event].severity } = news;
   return severity === 'critical' && (name === undefined || (news.package ?? name) === name);
 }
+
+const isSharedWithOtherNodes = ({ isShared, isOwn }: Problem): boolean => isShared && !isOwn;
 
 /** Returns the problems that were open before a restart. Versions up to 0.5.0 also stored unreported ones, which are dropped. */
 export function restoreSingleEvents({ troubles }: SingleEventState): Condition[] {
@@ -183,43 +186,58 @@ export class SingleEvents {
     return this.#tracker.status.now - seenAt < FAILOVER_TAKES_MS || pagers.some(covers);
   }
 
+  /** Returns the message that reports the problem, if one is due and this node is to send it. */
   #raise(problem: Problem, pagers: readonly Problem[]): SingleEvent | null {
-    const { eventKey: key = '', event, severity, subject, text, impact, action, node, over, proof } = problem;
-    const { status, wall } = this.#tracker;
-    const isShared = problem.isShared && !problem.isOwn;
+    const { eventKey: key = '', proof } = problem;
     const known = this.#raised[key];
     if (known && proof) known.proof = proof;
     if (problem.phase !== 'present') return null;
+    if (known) return this.#raiseAgain(key, known, problem);
+    if (problem.isRedundant || this.#isCovered(problem, pagers)) return null;
+    return this.#raiseFirst(key, problem);
+  }
+
+  /** Repeats a report that another node may have failed to deliver. */
+  #raiseAgain(key: string, known: RaisedEvent, problem: Problem): SingleEvent | null {
+    const { status, wall } = this.#tracker;
     // A message of this node stays in its queue, so this node also owes the recovery.
-    if (known && known.teller !== status.node && this.#tracker.mayBeLost(known, [problem])) known.at = null;
-    const isDue = known ? known.at === null : !problem.isRedundant && !this.#isCovered(problem, pagers);
-    const teller = this.#tracker.senderOf(isShared, [problem]);
-    if (!isDue || teller === null) return null;
-    if (known) Object.assign(known, { teller, at: wall });
-    else {
-      const news = {
-        event,
-        ...(severity && { severity }),
-        subject,
-        text,
-        impact,
-        action,
-        node,
-        package: problem.package,
-      };
-      const awaits = status.packages.flatMap(({ name }) =>
-        isCriticalFor(news, name) && this.#tracker.isDown(name) ? name : [],
-      );
-      const beganAt = Math.round(wall - status.now + problem.since!);
-      const stored = this.#store(key, { beganAt, news, isShared, over, awaits, proof, teller, at: wall });
-      // A failed file copy both logs an event and raises an alarm. The end of the alarm resolves that event.
-      const copy = event === 'copy' ? this.#lastCopyFailure : null;
-      if (copy !== null && Math.abs(copy.at - problem.since!) < PROBLEM_DEBOUNCE_MS) {
-        Object.assign(stored, { id: copy.id, news: { ...news, event: copy.news.event } });
-        return null;
-      }
+    if (known.teller !== status.node && this.#tracker.mayBeLost(known, [problem])) known.at = null;
+    const sender = this.#tracker.senderOf(isSharedWithOtherNodes(problem), [problem]);
+    if (known.at !== null || sender === null) return null;
+    known.teller = sender;
+    known.at = wall;
+    return sender === status.node ? this.#event(key) : null;
+  }
+
+  #raiseFirst(key: string, problem: Problem): SingleEvent | null {
+    const { status, wall } = this.#tracker;
+    const isShared = isSharedWithOtherNodes(problem);
+    const sender = this.#tracker.senderOf(isShared, [problem]);
+    if (sender === null) return null;
+    const { event, severity, subject, text, impact, action, node, over, proof } = problem;
+    const news = {
+      event,
+      ...(severity && { severity }),
+      subject,
+      text,
+      impact,
+      action,
+      node,
+      package: problem.package,
+    };
+    const awaits = status.packages
+      .map(({ name }) => name)
+      .filter((name) => isCriticalFor(news, name) && this.#tracker.isDown(name));
+    const beganAt = Math.round(wall - status.now + problem.since!);
+    const stored = this.#store(key, { beganAt, news, isShared, over, awaits, proof, teller: sender, at: wall });
+    // A failed file copy both logs an event and raises an alarm. The end of the alarm resolves that event.
+    const copy = event === 'copy' ? this.#lastCopyFailure : null;
+    if (copy !== null && Math.abs(copy.at - problem.since!) < PROBLEM_DEBOUNCE_MS) {
+      stored.id = copy.id;
+      stored.news = { ...news, event: copy.news.event };
+      return null;
     }
-    return teller === status.node ? this.#event(key) : null;
+    return sender === status.node ? this.#event(key) : null;
   }
 
   #store(key: string, raised: Omit<RaisedEvent, 'id'>): RaisedEvent {

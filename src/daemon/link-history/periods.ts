@@ -10,11 +10,11 @@ export class Period {
 
   add(points: readonly PathPoint[]): void {
     for (const { from, to, point } of points) {
-      let receivers = this.#paths.get(from);
-      if (receivers === undefined) this.#paths.set(from, (receivers = new Map<string, LinkHistoryPoint[]>()));
-      const earlier = receivers.get(to);
-      if (earlier === undefined) receivers.set(to, [point]);
-      else if (earlier.push(point) === UNMERGED_MAX) receivers.set(to, [mergePoints(earlier, point.at)]);
+      const receivers = this.#paths.get(from) ?? new Map<string, LinkHistoryPoint[]>();
+      this.#paths.set(from, receivers);
+      const unmerged = receivers.get(to) ?? [];
+      unmerged.push(point);
+      receivers.set(to, unmerged.length === UNMERGED_MAX ? [mergePoints(unmerged, point.at)] : unmerged);
     }
   }
 

@@ -104,7 +104,9 @@ function groupPackages(cluster: Cluster, imported: readonly ImportedPackage[], h
     const resources = [...new Set(pkg.resources.map((it) => (it.kind === 'address' ? it.net : it.kind)))];
     const shape = { ...behavior, pkg: { ...pkg, name: null, hooks: null, resources } };
     const key = JSON.stringify([shape, member.losesPreemption]);
-    if (!groups.get(key)?.members.push(member)) groups.set(key, { members: [member], behavior });
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { members: [member], behavior });
+    else group.members.push(member);
   }
   return [...groups.values()];
 }
