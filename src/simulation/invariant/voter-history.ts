@@ -61,7 +61,8 @@ export class VoterHistory {
     this.#lab = lab;
     this.conditions = new VoterConditions(facts, lab);
     this.#sets = [this.#setOf(this.conditions.voters)];
-    this.#isUnknown = facts.cluster.quorum === 'none';
+    // A link monitor has nothing to recover, and too many nodes for a search of their subsets.
+    this.#isUnknown = facts.cluster.quorum === 'none' || facts.floating.length === 0;
     const sample = (): void => {
       facts.after(SAMPLE_EVERY_MS, sample);
       this.#update();

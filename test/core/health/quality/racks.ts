@@ -17,11 +17,8 @@ export interface Racks {
   settings?: object;
 }
 
-/**
- * These are the settings of `baton init --monitor`. A monitor needs no quorum, and saying so keeps the invariants from
- * listing every possible set of voters, which takes too long with many hosts.
- */
-export const MONITOR_SETTINGS = { timing: MONITOR_TIMING.value, quorum: 'none' };
+/** These are the settings of `baton init --monitor`. */
+export const MONITOR_SETTINGS = { timing: MONITOR_TIMING.value };
 
 /** Describes a monitor as `baton init --monitor` and `baton join` create it. Each letter is the switch of one host. */
 export function generatedMonitor(switches: string): Racks {
