@@ -32,4 +32,4 @@ steps:
   - { at: 8100ms, heal: cut alpha.eth0 }
   - at: 20s
     expect: { carried: { 10.77.0.1: alpha.eth0 }, routesKept: [alpha] }
-until: 21s
+until: 22s

@@ -32,4 +32,4 @@ steps:
   - { at: 11s, heal: cut alpha.eth0 }
   - at: 25s
     expect: { carried: { 10.77.0.1: alpha.eth0 }, routesKept: [alpha] }
-until: 26s
+until: 27s

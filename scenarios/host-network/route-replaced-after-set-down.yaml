@@ -31,4 +31,4 @@ steps:
   - { at: 8600ms, heal: cut alpha.eth0 }
   - at: 20s
     expect: { carried: { 10.77.0.1: alpha.eth0 }, answers: [10.77.0.1] }
-until: 21s
+until: 22s

@@ -34,4 +34,4 @@ steps:
   - { at: 14s, heal: cut alpha.eth0 }
   - at: 40s
     expect: { carried: { 10.77.0.1: alpha.eth0 }, answers: [10.77.0.1, 'fd77::1'] }
-until: 41s
+until: 42s

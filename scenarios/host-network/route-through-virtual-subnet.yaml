@@ -36,4 +36,4 @@ steps:
   - { at: 26s, heal: admin-down alpha.eth0 }
   - at: 50s
     expect: { carried: { 192.168.1.1: alpha.eth0 }, answers: [10.77.0.100, 'fd77::100'] }
-until: 51s
+until: 52s

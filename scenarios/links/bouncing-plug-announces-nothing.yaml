@@ -1,5 +1,8 @@
 # A plug bounces. Announcing at each return of the carrier would exceed the 15 ARP packets a second at which a switch
 # with ARP inspection disables the port.
+#
+#      client ─┬─ left ─┬─ alpha
+#      router ─┘        └─ beta
 title: a bouncing plug causes no flood of announcements
 labs: [simulator]
 why: the steps are timed against the node timeout, which needs an exact clock
