@@ -4,7 +4,7 @@
  */
 import { readClusterFile } from '../config/parse.js';
 import { reservedNodeNameProblem } from '../config/rules/reserved-names.js';
-import type { WhatIfClusterInput } from '../simulation/what-if/situation.js';
+import type { WhatIfSituation } from '../simulation/what-if/situation.js';
 import { NoDaemon } from '../client/control.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
@@ -15,19 +15,19 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
    * Returns the cluster to simulate. It is read from the file if `--config` is on the command line, and otherwise from
    * the running daemon. Throws `NoDaemon` or `ClusterFileError`.
    */
-  protected async situation(flags: { config: string; 'run-dir': string }): Promise<WhatIfClusterInput> {
+  protected async situation(flags: { config: string; 'run-dir': string }): Promise<WhatIfSituation> {
     return this.hasConfigFlag()
       ? this.situationOfFile(flags.config)
       : this.simulatable(await this.liveSituation(flags));
   }
 
   /** Returns the cluster that a configuration file describes. Throws `ClusterFileError`. */
-  protected async situationOfFile(path: string): Promise<WhatIfClusterInput> {
+  protected async situationOfFile(path: string): Promise<WhatIfSituation> {
     const { whatIfInputFromConfig } = await import('../simulation/what-if/situation.js');
     return this.simulatable(whatIfInputFromConfig(readClusterFile(path).text, path));
   }
 
-  private simulatable(situation: WhatIfClusterInput): WhatIfClusterInput {
+  private simulatable(situation: WhatIfSituation): WhatIfSituation {
     // Reject a node named `arbiter`, because the simulator would mistake it for the arbiter and predict failures that
     // cannot happen.
     const reserved = reservedNodeNameProblem(situation.cluster);
@@ -35,7 +35,7 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
     return situation;
   }
 
-  private async liveSituation(flags: { config: string; 'run-dir': string }): Promise<WhatIfClusterInput> {
+  private async liveSituation(flags: { config: string; 'run-dir': string }): Promise<WhatIfSituation> {
     // Import lazily, so that `--help` and flag errors do not load the simulator.
     const { whatIfInputFromStatus: situationOfNode } = await import('../simulation/what-if/situation.js');
     try {

@@ -7,7 +7,7 @@ import { ownAddresses } from '../config/draft.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
 import { buildSimulationModel, quorumAt, type SimulationModel } from './what-if/model.js';
 import { failingCheckFault } from './what-if/reproduce-state.js';
-import { whatIfInputFromConfig, type WhatIfClusterInput } from './what-if/situation.js';
+import { whatIfInputFromConfig, type WhatIfSituation } from './what-if/situation.js';
 import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { withResolvedFaults } from './fault-names.js';
 import { arbiterKind } from './what-if/user-faults.js';
@@ -44,12 +44,7 @@ export function withNamedCluster(
 }
 
 /** The scenario's topology replaces the wiring. The fence devices and the provider still come from the file. */
-function withOwnTopology(
-  model: SimulationModel,
-  input: WhatIfClusterInput,
-  own: Topology,
-  path: string,
-): SimulationModel {
+function withOwnTopology(model: SimulationModel, input: WhatIfSituation, own: Topology, path: string): SimulationModel {
   const { fences, provider, arbiter } = model.topology;
   const topology = { ...(provider && { provider }), ...own, fences: { ...fences, ...own.fences } };
   const assumed = model.assumed.filter((line) => !input.wiring.assumed.includes(line));

@@ -18,7 +18,7 @@ import {
 } from './expectations.js';
 import { findConditionsAlreadyMet, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
 import { describeSplitBrain } from './invariant/single-owner.js';
-import { SimulatedClusterView } from './invariant/scene.js';
+import { SimulatedClusterFacts } from './invariant/scene.js';
 import {
   currentPackageOwners,
   type ScenarioFailure,
@@ -152,7 +152,7 @@ class ScenarioRun {
   #holds: OwnershipInterval[] = [];
   #endedAt: Ms = 0;
   /** The view of the simulation for the invariant checkers. It is null in the kernel lab. */
-  #scene: SimulatedClusterView | null = null;
+  #scene: SimulatedClusterFacts | null = null;
   #violated = 0;
 
   constructor(scenario: Scenario, lab: ScenarioTestEnvironment, options: ScenarioRunOptions) {
@@ -191,7 +191,7 @@ class ScenarioRun {
     const mild = mildFrom !== undefined;
     const { splitBrainOnly = false } = this.#options;
     const reported = (invariant: string, text: string): void => this.#recordViolation(invariant, text);
-    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, {
+    this.#scene = new SimulatedClusterFacts(this.#lab as SimulatorLab, reported, {
       mild,
       checkShortcuts,
       splitBrainOnly,

@@ -9,7 +9,7 @@ import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import type { TimedFault } from '../../src/simulation/what-if/user-faults.js';
 import { computeOutcome, type SimulationOutcome, type PackageOutcome } from '../../src/simulation/what-if/outcome.js';
 import { simulateFaults } from '../../src/simulation/what-if/simulation-run.js';
-import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../src/simulation/what-if/situation.js';
+import { whatIfInputFromConfig, type WhatIfSituation } from '../../src/simulation/what-if/situation.js';
 import { packageRoot } from '../../src/config/version.js';
 import { parseCountOption, UsageError, type Bench } from './bench.js';
 import { activeLabs, destroyLab } from './outage.js';
@@ -46,14 +46,14 @@ interface Compared {
 }
 
 /** Returns the cluster situation for `docs/samples/cured.yaml`. */
-export function sampleSituation(): WhatIfClusterInput {
+export function sampleSituation(): WhatIfSituation {
   const path = fileURLToPath(new URL('docs/samples/cured.yaml', packageRoot()));
   return whatIfInputFromConfig(readFileSync(path, 'utf8'), path);
 }
 
 /** Injects the faults into real daemons, starting from the state of the given situation. */
 export async function runFaultsOnKernel(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   injections: readonly TimedFault[],
   seed: number,
 ): Promise<SimulationOutcome> {

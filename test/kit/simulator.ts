@@ -8,7 +8,7 @@ import { onTestFinished, TestRunner } from 'vitest';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab, type SimulatorOptions } from '../../drivers/simulator/lab.js';
 import type { InvariantName } from '../../src/simulation/invariant/invariant.js';
-import { SimulatedClusterView } from '../../src/simulation/invariant/scene.js';
+import { SimulatedClusterFacts } from '../../src/simulation/invariant/scene.js';
 
 export interface LabOptions extends SimulatorOptions {
   /** Whether a violated liveness invariant fails the test too. */
@@ -40,13 +40,13 @@ function failWith(error: Error): void {
 }
 
 /** Like `buildLab`, but returns the invariants' view of the lab. */
-export async function buildClusterView(scenario: Scenario, options: LabOptions = {}): Promise<SimulatedClusterView> {
+export async function buildClusterFacts(scenario: Scenario, options: LabOptions = {}): Promise<SimulatedClusterFacts> {
   const { checksLiveness = false, recordTo, ...simulatorOptions } = options;
   const lab = new SimulatorLab(simulatorOptions);
   if (recordTo) lab.record(recordTo);
   await lab.build(scenario);
   const reported = new Set<InvariantName>();
-  return new SimulatedClusterView(lab, (invariant, text) => {
+  return new SimulatedClusterFacts(lab, (invariant, text) => {
     const isChecked = checksLiveness || invariant.startsWith('S');
     if (!isChecked || isAllowed(invariant) || reported.has(invariant)) return;
     reported.add(invariant);
@@ -56,7 +56,7 @@ export async function buildClusterView(scenario: Scenario, options: LabOptions =
 
 /** Builds the scenario's network and hosts, and starts no daemon. */
 export async function buildLab(scenario: Scenario, options: LabOptions = {}): Promise<SimulatorLab> {
-  return (await buildClusterView(scenario, options)).lab;
+  return (await buildClusterFacts(scenario, options)).lab;
 }
 
 /** Builds a lab, starts its daemons one after another, and then starts the clients and the scenario's clock. */

@@ -9,7 +9,7 @@ import { formatWhatIfPrediction } from '../output/prediction-text.js';
 import { SimulationProgress } from '../simulation-progress.js';
 import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 import { splitNodeAndNic } from '../../render/text/subject.js';
-import type { WhatIfClusterInput } from '../../simulation/what-if/situation.js';
+import type { WhatIfSituation } from '../../simulation/what-if/situation.js';
 
 export default class WhatIf extends FaultAnalysisCommand {
   static override summary = 'Predict what would happen to the cluster after one or more faults';
@@ -88,7 +88,7 @@ export default class WhatIf extends FaultAnalysisCommand {
 }
 
 /** Rewrites NODE/NIC to the NODE.NIC of a fault. The name of a switch or a trunk may contain a slash too. */
-function withDottedInterfaces(fault: string, { cluster, wiring }: WhatIfClusterInput): string {
+function withDottedInterfaces(fault: string, { cluster, wiring }: WhatIfSituation): string {
   const nodes = cluster.nodes.map(({ name }) => name);
   const otherNames = [...Object.keys(wiring.switches), ...Object.values(wiring.trunks).flat()];
   return fault.replace(/\S+/g, (word) => {

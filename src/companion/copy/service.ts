@@ -13,7 +13,7 @@ import { runCopyWorker, copySocketDirectory } from './launch.js';
 import { readCopyResults, copyOutcomeSentence } from './results.js';
 import { CopySchedule } from './schedule.js';
 import { isCopyProblem, errorMessage, copyTasksForNode, labelOf, type CopyTask } from './task.js';
-import { localPackageOwnershipPeriod } from './ownership.js';
+import { localTenure } from './ownership.js';
 
 const POLL_INTERVAL_MS = 1000;
 /** The time that a drill (a test failover) is allowed for moving the package back after its stay on the standby node. */
@@ -36,7 +36,7 @@ class ScheduledTask {
   /** Starts a run if one is due. Returns the job's current problems if this node is the package's active node. */
   poll(status: NodeStatus, runDir: string, signal: AbortSignal): string[] {
     const task = this.#task;
-    const { tenure } = localPackageOwnershipPeriod(status, task.package);
+    const { tenure } = localTenure(status, task.package);
     const situation = tenure && JSON.stringify([tenure, task.targets.map(({ node }) => isNodeOnline(status, node))]);
     if (!this.#isRunning && this.#schedule.isDue(situation, performance.now(), Date.now()))
       void this.#run(runDir, signal);

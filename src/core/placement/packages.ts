@@ -42,7 +42,7 @@ import {
   updatePackageAlarms,
   nodeRoles,
 } from './reporting/report.js';
-import type { PackagesState, PlacementInputContext, PlacementStageContext } from './state.js';
+import type { PlacementState, PlacementInputContext, PlacementStageContext } from './state.js';
 import {
   arePlacementInputsUnchanged,
   hasNoPendingWork,
@@ -55,7 +55,7 @@ import { dropUnansweredTasks, expireTasks } from './requests/task.js';
 import { repeatOrEndMoveWarnings } from './planned-moves/warning.js';
 
 export { exchangePackagePrerequisites };
-export type { PackagesState } from './state.js';
+export type { PlacementState } from './state.js';
 
 export interface PackageStageStatus {
   packages: PackageStatus[];
@@ -68,7 +68,7 @@ export interface PackageStageStatus {
   dropped: Record<string, number>;
 }
 
-export function initialState(_env: NodeEnvironment, now: Ms): PackagesState {
+export function initialState(_env: NodeEnvironment, now: Ms): PlacementState {
   return {
     startedAt: now,
     dropped: {},
@@ -92,7 +92,7 @@ export function initialState(_env: NodeEnvironment, now: Ms): PackagesState {
  * Switches this stage to the new configuration in `env`. Unfinished requests were planned under the old one, so they
  * are planned again.
  */
-export function applyConfig(env: NodeEnvironment, state: PackagesState, before: Cluster): void {
+export function applyConfig(env: NodeEnvironment, state: PlacementState, before: Cluster): void {
   const packages = env.cluster.packages.map(({ name }) => name);
   const nodes = env.cluster.nodes.map(({ name }) => name);
   const prerequisiteReports = state.prerequisites?.of ?? {};
@@ -138,7 +138,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   handleForwardedRequests(context);
   if (maySkipAsFollower(context, input) || postponeIfTooSoon(context, input)) return;
   state.lookedAt = now;
-  const document = membership.clusterState(membershipState);
+  const document = membership.storedClusterState(membershipState);
   const timers: ConditionDurationTracker = { since: {}, dueAt: FAR_FUTURE };
   const wasIdle = hasNoPendingWork(state);
   evaluate(context, timers);
@@ -153,7 +153,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   // Remember this evaluation's inputs, so that later evaluations can be skipped while they are unchanged. Do not do so
   // after a proposal or an operator request, because both need another evaluation.
   state.lastInputs =
-    wasIdle && membership.clusterState(membershipState) === document ? capturePlacementInputs(context) : null;
+    wasIdle && membership.storedClusterState(membershipState) === document ? capturePlacementInputs(context) : null;
 }
 
 function maySkipAsFollower(context: PlacementStageContext, input: Input): boolean {
@@ -172,9 +172,9 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
     dropUnansweredTasks(context);
     if (state.warnings !== undefined) delete state.warnings;
   }
-  trackFailoverCounts(context, membership.clusterState(context.membership)?.orders.packages ?? {});
+  trackFailoverCounts(context, membership.storedClusterState(context.membership)?.orders.packages ?? {});
   const coordinated = isCoordinator(context) ? coordinatePlacements(context, timers) : null;
-  const document = membership.clusterState(context.membership);
+  const document = membership.storedClusterState(context.membership);
   // No package can start without a coordinator, so reset the timers that measure how long a problem has lasted. They
   // start again once there is a coordinator.
   if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null)) {
@@ -197,7 +197,7 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
 }
 
 /** An answer is kept in this node's memory only, so the asking node gets time to repeat its request. */
-export function coordinatorWork(env: NodeEnvironment, state: PackagesState, now: Ms): membership.CoordinatorWork {
+export function coordinatorWork(env: NodeEnvironment, state: PlacementState, now: Ms): membership.CoordinatorWork {
   const tasks = Object.values(state.tasks);
   const isWarning = Object.keys(state.warnings ?? {}).length > 0;
   if (state.wantsChange || isWarning || tasks.some(({ answer }) => answer === null)) return 'pending';
@@ -205,7 +205,7 @@ export function coordinatorWork(env: NodeEnvironment, state: PackagesState, now:
   return hasJustAnswered || Object.values(state.failed).some((hold) => isHeld(hold, now)) ? 'recent' : 'none';
 }
 
-export function deadline(_env: NodeEnvironment, state: PackagesState): Ms {
+export function deadline(_env: NodeEnvironment, state: PlacementState): Ms {
   return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
@@ -213,7 +213,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   const { env, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
-  const document = membership.clusterState(membershipState);
+  const document = membership.storedClusterState(membershipState);
   if (env.cluster.packages.length === 0) {
     const roles = Object.fromEntries(env.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
     return { packages: [], roles, avoided: [], halted: [], alarms, decisions, dropped };
@@ -256,6 +256,6 @@ export function status(context: PlacementStageContext): PackageStageStatus {
  * Returns whether the daemon may exit after `stop-asked`: it holds nothing, no node can receive its packages, or the
  * wait has timed out. It is always true without packages.
  */
-export function mayDaemonExit(state: PackagesState): boolean {
+export function mayDaemonExit(state: PlacementState): boolean {
   return state.leaving?.mayGo ?? true;
 }

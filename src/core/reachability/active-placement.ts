@@ -3,7 +3,7 @@ import { isNetUp } from '../health/monitor.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/replication/cluster-state.js';
-import { clusterState } from '../membership/member.js';
+import { storedClusterState } from '../membership/member.js';
 import { forwardingMs } from '../io/relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';
@@ -31,7 +31,7 @@ function jobOnConnectedNode(
 
 /** Returns null if baton already knows that clients are not served, so that a probe would add nothing. */
 function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage): ActivePlacement | null {
-  const placement = clusterState(context.membership)?.placements[probed.pkg.name];
+  const placement = storedClusterState(context.membership)?.placements[probed.pkg.name];
   if (placement?.node == null || placement.state !== 'run') return null;
   const { node, epoch } = placement;
   const job = jobOnConnectedNode(context, probed, node);
@@ -47,7 +47,7 @@ function findActivePlacement(context: ReachabilityContext, probed: ProbedPackage
 export function trackActivePlacement(context: ReachabilityContext, probed: ProbedPackage): void {
   const { state, now } = context;
   const known = state.packages[probed.pkg.name]!;
-  const hasRelay = isRelayed(clusterState(context.membership)?.placements[probed.pkg.name]);
+  const hasRelay = isRelayed(storedClusterState(context.membership)?.placements[probed.pkg.name]);
   if (hasRelay) known.forwardedUntil = FAR_FUTURE;
   else if (known.forwardedUntil === FAR_FUTURE)
     known.forwardedUntil = now + forwardingMs(context.env.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;

@@ -6,7 +6,7 @@ import type { Package } from '../../config/cluster.js';
 import { nextHold } from '../base/avoidance.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { clusterState, placementReasons } from '../membership/member.js';
+import { storedClusterState, placementReasons } from '../membership/member.js';
 import { necessityOfMove, whatStillAnswers } from './move-necessity.js';
 import type { PortState } from './port-state.js';
 import { COMPARISON_MS, type PackageReachability, type ReachabilityContext } from './state.js';
@@ -22,7 +22,7 @@ export function avoidNode(known: PackageReachability, { movesWindowMs }: Package
 export function trackTrial({ state, membership, now }: ReachabilityContext, pkg: Package): void {
   const known = state.packages[pkg.name]!;
   const { trial, facts, active, changedAt } = known;
-  const document = clusterState(membership);
+  const document = storedClusterState(membership);
   const node = document?.placements[pkg.name]?.node ?? null;
   if (facts.failingOn !== null) trial.answered = whatStillAnswers(known);
   if (active !== null && now - changedAt >= COMPARISON_MS) trial.from = null;

@@ -69,7 +69,7 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   const { env, state, now, takeover, membership: membershipState } = context;
   const { known, file } = state;
   if (known === null || state.isTaking || takeover.stopping !== null) return state.isTaking;
-  const document = membership.clusterState(membershipState);
+  const document = membership.storedClusterState(membershipState);
   const hasQuorum = document !== null && membership.hasQuorum({ env, state: membershipState, now });
   const hasQuorumForConfig = hasQuorum && document.digest === env.cluster.digest;
   // A node that rolled back on its own can learn from the arbiter alone that the revision passed its probation.
@@ -147,7 +147,7 @@ function revisionOrigin(
   { membership: membershipState }: ReconfigContext,
   revision: Revision,
 ): Pick<RunningConfig, 'origin'> {
-  const applied = membership.clusterState(membershipState)?.file;
+  const applied = membership.storedClusterState(membershipState)?.file;
   if (applied === undefined || compareRevisions(applied, revision) !== 0) return {};
   return { origin: { by: applied.by, cause: applied.cause, ...(applied.why !== undefined && { why: applied.why }) } };
 }
@@ -161,7 +161,7 @@ function rollBackIfNoCoordinator(context: ReconfigContext, fallback: string): bo
   if (now - state.ledAt < noCoordinatorLimitMs(env)) return true;
   const change = loadConfigText(context, fallback, reachablePeers(context))?.change;
   // Rule F12: the peer may already follow the quorum.
-  if (change?.quorum === 'ends' && isBoundToQuorum(env, membership.clusterState(context.membership))) return true;
+  if (change?.quorum === 'ends' && isBoundToQuorum(env, membership.storedClusterState(context.membership))) return true;
   if (change) requestActivation(context, { id: fallback, revision: state.file.revision, departs: 'went-back' }, change);
   return true;
 }
@@ -201,7 +201,7 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   if (known === null) return false;
   const runsKnownRevision = runsRevision(file, known.revision);
   const isClear =
-    runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));
+    runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.storedClusterState(membershipState));
   const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnProbation: known.isOnProbation };
   if (!isDeepEqual(state.ownReport, report)) {
     state.ownReport = report;

@@ -74,7 +74,7 @@ function hasWork({ env, state, now, membership: membershipState }: ReconfigConte
  * node, or rolled back by it alone.
  */
 function isChangeInProgress(state: ReconfigState, membershipState: membership.MembershipState): boolean {
-  const applied = membership.clusterState(membershipState)?.file;
+  const applied = membership.storedClusterState(membershipState)?.file;
   if (applied === undefined || membershipState.election.role !== 'coordinator') return false;
   if (state.file.departs === 'went-back') return true;
   return applied.before !== undefined || compareRevisions(applied, state.known?.revision) > 0;
@@ -200,12 +200,12 @@ export function status(
   const { file, known, alarms, decisions, dropped } = state;
   const report = { alarms: Object.values(alarms), decisions, dropped };
   if (known === null) return { ...report, file: null };
-  const recorded = membership.clusterState(membershipState)?.file;
+  const recorded = membership.storedClusterState(membershipState)?.file;
   const applied =
     recorded !== undefined && runsRevision(file, recorded) && membershipState.kind !== 'off' ? recorded : undefined;
   const { before, trial } = applied ?? {};
   const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
-  const isFinished = before === undefined && !isSwitchingToQuorum(env, membership.clusterState(membershipState));
+  const isFinished = before === undefined && !isSwitchingToQuorum(env, membership.storedClusterState(membershipState));
   const onProbation = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
   const isOnProbation = file.fallback !== undefined && file.leftWith === undefined;
   const missing = suspendedRevision(env, membershipState);

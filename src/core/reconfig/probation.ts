@@ -57,7 +57,7 @@ function requiredHealthyMs({ cluster }: NodeEnvironment): Ms {
 export function coordinateConfigChange(context: ReconfigContext): void {
   const { env, state, now, membership: membershipState } = context;
   const { election } = membershipState;
-  const applied = membership.clusterState(membershipState)?.file;
+  const applied = membership.storedClusterState(membershipState)?.file;
   if (election.role !== 'coordinator' || applied === undefined) state.committedAt = state.watch = null;
   else if (compareRevisions(applied, state.known?.revision) > 0) announceCommitted(context, election, applied);
   else if (applied.before === undefined) state.watch = null;

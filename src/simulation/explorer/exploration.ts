@@ -12,7 +12,7 @@ import type { Ms } from '../../core/input.js';
 import type { Violation } from '../report.js';
 import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scenario/floating.js';
 import { findConvergenceProblems } from '../invariant/convergence.js';
-import { SimulatedClusterView } from '../invariant/scene.js';
+import { SimulatedClusterFacts } from '../invariant/scene.js';
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
 import { NodePlaceholderAssignment } from './role-assignment.js';
@@ -91,7 +91,7 @@ class Exploration {
   /** A wrong report does not end the run, because a wrong move may follow it. */
   #hasFailed = false;
   readonly #relaySteps = new RelayStepTracker();
-  #scene: SimulatedClusterView | null = null;
+  #scene: SimulatedClusterFacts | null = null;
   #steadyState: RecordedScenario['peace'] = null;
   /** Whether processes may be paused, which is the case from the start of the scenario until the last heal. */
   #isInjectingFaults = false;
@@ -157,7 +157,7 @@ class Exploration {
       for (const bridge of lab.network.bridges.values()) bridge.record();
     const onViolation = this.#violated.bind(this);
     const { checkShortcuts } = this.#scenario.always;
-    this.#scene = new SimulatedClusterView(lab, onViolation, { mild: this.#schedule.isMild, checkShortcuts });
+    this.#scene = new SimulatedClusterFacts(lab, onViolation, { mild: this.#schedule.isMild, checkShortcuts });
     for (const fault of this.#scenario.before) await lab.injectFault(parseFault(fault));
     for (const name of this.#generated.nodes) await lab.startDaemon(name);
     lab.begin();

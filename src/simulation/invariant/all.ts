@@ -13,7 +13,7 @@ import { UnownedStateUntouchedInvariant } from './foreign-state.js';
 import { HitlessRestartInvariant } from './hitless-restart.js';
 import { InvalidInputIgnoredInvariant } from './inert-input.js';
 import { NoQuorumNoServiceInvariant } from './no-quorum-no-service.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { OwnerAnnouncesLastInvariant } from './last-announcement.js';
 import { MonitorsRunInvariant } from './monitors-run.js';
 import { NoFalseFailoverInvariant } from './no-false-move.js';
@@ -74,7 +74,7 @@ export interface InvariantOptions {
 }
 
 export function allInvariants(
-  facts: ClusterViewForInvariants,
+  facts: ClusterFacts,
   { mild = false, isEstimated = false, splitBrainOnly = false, checkShortcuts = false }: InvariantOptions,
   voterHistory?: VoterHistory,
 ): Invariant[] {
@@ -106,11 +106,7 @@ export function allInvariants(
  * Returns the invariants that need facts that only the simulator has: cables, disks, switch ports and whether any fault
  * is active.
  */
-function simulatorOnlyInvariants(
-  facts: ClusterViewForInvariants,
-  lab: SimulatorLab,
-  voterHistory: VoterHistory,
-): Invariant[] {
+function simulatorOnlyInvariants(facts: ClusterFacts, lab: SimulatorLab, voterHistory: VoterHistory): Invariant[] {
   const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
   const clients = new ClientExperience(facts, lab);
   return [

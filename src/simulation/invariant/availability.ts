@@ -10,7 +10,7 @@ import { pingTargetsOf } from '../../core/configured/routed.js';
 import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import type { VoterHistory } from './voter-history.js';
 
 /**
@@ -50,7 +50,7 @@ interface FaultImpact {
  */
 export class AvailabilityInvariant implements Invariant {
   readonly name = 'L1';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #history: VoterHistory;
   readonly #withinMs: Ms;
@@ -62,7 +62,7 @@ export class AvailabilityInvariant implements Invariant {
   /** Maps each address to the time since which some node has answered for it, or to Infinity if none does. */
   readonly #upSince = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, history: VoterHistory) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab, history: VoterHistory) {
     this.#history = history;
     this.#facts = facts;
     this.#lab = lab;
@@ -210,7 +210,7 @@ function hasNoBlockingOrders(orders: OperatorOverrides | undefined): boolean {
 }
 
 /** Determines what the faults have taken out. Returns null if any fault is of a kind that this rule does not cover. */
-function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInvariants): FaultImpact | null {
+function classifyFaults(faults: readonly Fault[], { cluster }: ClusterFacts): FaultImpact | null {
   const nodes = new Set<string>();
   const dead = new Set<string>();
   const failingStarts = new Set<string>();

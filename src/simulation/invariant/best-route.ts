@@ -2,7 +2,7 @@ import type { SimulatedRouter } from '../../../drivers/simulator/network/router.
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { maxKernelChangeMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /**
@@ -13,12 +13,12 @@ import { ConditionTimeLimitTracker } from './overdue.js';
  */
 export class BestRouteInvariant implements Invariant {
   readonly name = 'L10';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #router: SimulatedRouter;
   readonly #addresses: readonly string[];
   readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: ClusterViewForInvariants, router: SimulatedRouter) {
+  constructor(facts: ClusterFacts, router: SimulatedRouter) {
     this.#facts = facts;
     this.#router = router;
     this.#addresses = floatingAddresses(facts.cluster)

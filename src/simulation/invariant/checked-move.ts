@@ -2,7 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Node } from '../../core/node.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { hasRequiredCheck } from './required-check.js';
 
 /**
@@ -12,10 +12,10 @@ import { hasRequiredCheck } from './required-check.js';
  */
 export class HealthCheckFailoverInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

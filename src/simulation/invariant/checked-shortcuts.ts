@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Action } from '../../core/action.js';
 import { isNicTrafficInput, type Input, type Ms } from '../../core/input.js';
 import { Node, type NodeState } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
 
 /**
@@ -11,11 +11,11 @@ import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
  */
 export class CheckedShortcutsInvariant implements Invariant {
   readonly name = 'S23';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #twins = new WeakMap<Node, Node>();
   #at: Ms = 0;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -14,7 +14,7 @@ import type { Ms } from '../../core/input.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { actualServiceState } from './checked-service.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 
 const SAMPLE_EVERY_MS: Ms = 250;
 /** Clients send at whole milliseconds, and a sample in the same instant would count their request early. */
@@ -29,14 +29,14 @@ interface Period {
 }
 
 export class ClientExperience {
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #served = new Map<string, Period[]>();
   readonly #listeners: (() => void)[] = [];
   #disturbances = -1;
   #faults: readonly Fault[] = [];
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     const sample = (): void => {

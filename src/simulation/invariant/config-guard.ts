@@ -2,7 +2,7 @@ import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { ElectionRole } from '../../core/membership/state.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The configuration digest and keys that a daemon used, and until when. */
 interface ConfigPeriod {
@@ -19,7 +19,7 @@ interface ConfigPeriod {
  */
 export class MatchingConfigInvariant implements Invariant {
   readonly name = 'S12';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /**
    * Maps each node to the configurations and keys that it has used, newest last. All are kept because a reply that was
    * sent under an old one can stay unread for any length of time.
@@ -36,7 +36,7 @@ export class MatchingConfigInvariant implements Invariant {
    */
   #at: Ms = 0;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

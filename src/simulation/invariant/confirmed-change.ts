@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../core/action.js';
 import type { Input } from '../../core/input.js';
 import type { ConfigTextId } from '../../core/configured/revision.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * Rule S29: once an applied file has passed its probation, no earlier file becomes a revision, and a node that serves
@@ -11,14 +11,14 @@ import type { ClusterViewForInvariants, Invariant } from './invariant.js';
  */
 export class ConfirmedChangeInvariant implements Invariant {
   readonly name = 'S29';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /** The files that operators have asked to apply, in that order. */
   readonly #applied: ConfigTextId[] = [];
   #confirmed = { number: 1, position: -1 };
   #isOverridden = false;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

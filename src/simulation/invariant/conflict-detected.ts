@@ -3,7 +3,7 @@ import type { Ms } from '../../core/input.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /** The interval within which an owner probes each of its addresses for conflicts, if it has only a few. */
@@ -17,7 +17,7 @@ const WITHIN_MS: Ms = 11_000;
  */
 export class ConflictDetectedInvariant implements Invariant {
   readonly name = 'S9';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #overdue: ConditionTimeLimitTracker;
   /** The addresses whose owner has detected the conflicting host. */
@@ -25,7 +25,7 @@ export class ConflictDetectedInvariant implements Invariant {
   /** The addresses on routed networks, where baton sends no probes. */
   readonly #routed: readonly string[];
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     this.#routed = floatingAddresses(facts.cluster).flatMap(({ net, prefix }) =>

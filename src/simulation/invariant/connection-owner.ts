@@ -5,7 +5,7 @@ import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { RELAY_LINGER_MS } from '../../core/io/relay.js';
 import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The longest linger time, allowing for the kernel's late expiry and for clock drift. */
 const LINGER_MAX_MS: Ms = RELAY_LINGER_MS + EXPIRY_LATE_MS.to + 1;
@@ -32,7 +32,7 @@ export function packageOfAddress(lab: SimulatorLab, node: string, address: strin
  */
 export class ConnectionOwnerInvariant implements Invariant {
   readonly name = 'S19';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /** Maps a node and address, such as `alpha 10.77.0.100`, to the time since which the node has been forwarding it. */
   #flippedAt = new Map<string, Ms>();
@@ -43,7 +43,7 @@ export class ConnectionOwnerInvariant implements Invariant {
   /** The packet that was accepted last. A packet reaches all of its receivers within one instant. */
   #last: { packet: Packet; node: string } | null = null;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

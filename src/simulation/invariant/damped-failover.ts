@@ -8,7 +8,7 @@ import {
   LONGEST_BACK_OFF_MS,
   type FailureKind,
 } from './back-off.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { failoverCountResetKey } from './no-flapping.js';
 
 /** The tolerance factor for clocks, which may run fast by 0.1%. */
@@ -35,10 +35,10 @@ interface Series {
  */
 export class FailoverBackOffInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #series = new Map<string, Series>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -8,7 +8,7 @@ import {
   type StateVersion,
 } from '../../core/membership/replication/cluster-state.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker } from './fenced-nodes.js';
 
 /**
@@ -19,7 +19,7 @@ import { FencedNodeTracker } from './fenced-nodes.js';
  */
 export class MonotonicEpochInvariant implements Invariant {
   readonly name = 'S4';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /**
    * Maps a package and its epoch (the number of one assignment to a node), such as `web 3.2`, to the node that served
    * it.
@@ -30,7 +30,7 @@ export class MonotonicEpochInvariant implements Invariant {
 
   readonly #fenced: FencedNodeTracker;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#fenced = new FencedNodeTracker(facts);
   }

@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { CableHistory } from './cable-history.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { blamedParts, partOf, switchOf, type NetworkPart } from './network-parts.js';
 import { isShortBurst, RECENT_MS } from './no-false-blame.js';
 
@@ -30,13 +30,13 @@ function isMinor(fault: Fault): boolean {
  */
 export class FaultLocatedInvariant implements Invariant {
   readonly name = 'S26';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #history: CableHistory;
   #isLooking = false;
   #isExcused: boolean;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     this.#history = new CableHistory(lab.network, []);

@@ -2,7 +2,7 @@ import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { fenceTarget } from './fenced-nodes.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The fraction of `nodeTimeout` that allows for clock drift and late timers. */
 const TOLERANCE = 0.01;
@@ -24,7 +24,7 @@ interface Link {
  */
 export class FencedAfterSilenceInvariant implements Invariant {
   readonly name = 'S27';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #sent = new WeakMap<Uint8Array, { from: string; at: Ms }>();
   /** The links, keyed by sender and receiver. */
   readonly #links = new Map<string, Link>();
@@ -36,7 +36,7 @@ export class FencedAfterSilenceInvariant implements Invariant {
   /** Maps each node to its daemon's configuration digest and keys. */
   readonly #configs = new Map<string, string>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

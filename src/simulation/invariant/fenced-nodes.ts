@@ -6,7 +6,7 @@
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../core/io/provider-command.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 import { DRAIN_HOOK_PREFIX } from '../../core/io/relay.js';
 
 /** Matches the heuristics agents, whose success only means that other hosts respond and which fence no node. */
@@ -22,7 +22,7 @@ export function fenceTarget({ id, environment }: RunAgent): string | null {
 }
 
 export class FencedNodeTracker {
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps each running agent, such as `gamma fence 3`, to the node that it fences and its start time. */
   readonly #running = new Map<string, { target: string; begunAt: Ms }>();
   /**
@@ -31,7 +31,7 @@ export class FencedNodeTracker {
    */
   readonly #leasesEnd = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -1,7 +1,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Input, Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants, Invariant, InvariantName, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, InvariantName, NodeEvent } from './invariant.js';
 import { ARBITER } from './voter-conditions.js';
 import type { ForcedQuorum, VoterHistory } from './voter-history.js';
 import { canElect } from './voter-sets.js';
@@ -22,7 +22,7 @@ const SINGLE_QUORUM_INVARIANTS: readonly InvariantName[] = ['S1', 'S4', 'S9', 'S
  */
 export class ForcedQuorumInvariant implements Invariant {
   readonly name = 'L14';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #history: VoterHistory;
   readonly #exclusive: readonly Package[];
@@ -35,7 +35,7 @@ export class ForcedQuorumInvariant implements Invariant {
   /** The packages that have run on two nodes at once, and whose alarm has not been checked or cleared. */
   readonly #ranTwice = new Set<string>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, history: VoterHistory) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab, history: VoterHistory) {
     this.#facts = facts;
     this.#lab = lab;
     this.#contacts = new NodeContacts(facts);

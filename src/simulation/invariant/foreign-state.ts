@@ -6,7 +6,7 @@ import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { Address, Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant, InvariantName } from './invariant.js';
+import type { ClusterFacts, Invariant, InvariantName } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /** The per-NIC sysctls that baton sets. */
@@ -82,7 +82,7 @@ function isForeign(address: Address, scope: ManagedScope): boolean {
  */
 export class UnownedStateUntouchedInvariant implements Invariant {
   readonly name: InvariantName = 'S6';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #scopes = new Map<string, ManagedScope>();
   /** Maps each node to the addresses that other programs added, which must still be present. */
   readonly #foreign = new Map<string, Set<string>>();
@@ -105,7 +105,7 @@ export class UnownedStateUntouchedInvariant implements Invariant {
   readonly #orderedUnder = new WeakMap<KernelNetworkChange, ManagedScope | undefined>();
   readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#overdue = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
   }

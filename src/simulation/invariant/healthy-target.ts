@@ -2,7 +2,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Input, Ms } from '../../core/input.js';
 import { TEST_WRITE_ID } from '../../core/membership/peers/disk-test.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** By default, a package fails back once its primary node has been healthy for this many times `nodeTimeout`. */
 export const FAILBACK_HEALTHY_TIMEOUTS = 5;
@@ -22,13 +22,13 @@ const SEEN_WITHIN_MS: Ms = 100;
  */
 export class HealthyTargetInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps a NIC such as `alpha.eth0` to whether it has a carrier, and since when. */
   readonly #carrier = new Map<string, { lit: boolean; since: Ms }>();
   /** Maps each node to the time since which all writes of its daemon have failed. */
   readonly #storesNothing = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -3,7 +3,7 @@ import { isDeepEqual } from '../../core/base/equality.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { floatingAddresses, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /**
  * The length, in units of `nodeTimeout`, of the fault-free period before a change, and of the period in which the
@@ -25,13 +25,13 @@ interface Watched {
  */
 export class HitlessReconfigurationInvariant implements Invariant {
   readonly name = 'S15';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** The addresses that are being watched, keyed by address. */
   readonly #watched = new Map<string, Watched>();
   /** Maps each package to the time at which it was last placed or stopped. */
   readonly #placedAt = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -9,7 +9,7 @@ import {
 } from '../../core/takeover/floating/floating-address.js';
 import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
 import { hasProgramFailedOrExited, isRunInProgress, programsOfPackage } from '../../core/takeover/program/stack.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** The tolerance for kernel timeouts, which are rounded to whole jiffies, and for clock drift. */
 const ROUNDING_MS: Ms = 12;
@@ -39,7 +39,7 @@ interface ServedAddress {
  */
 export class HitlessRestartInvariant implements Invariant {
   readonly name = 'S13';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** The addresses that must keep being served, keyed by node and address, such as `alpha 10.77.0.100`. */
   readonly #kept = new Map<string, ServedAddress>();
   /** Maps a node's network to the NIC that it last failed over to. */
@@ -47,7 +47,7 @@ export class HitlessRestartInvariant implements Invariant {
   /** Maps each package to its newest committed placement. */
   readonly #placed: Record<string, string> = {};
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

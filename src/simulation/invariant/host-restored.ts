@@ -14,7 +14,7 @@ import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import { primaryAndStandbyNics } from '../../core/takeover/host/own-nets.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { maxKernelChangeMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { routesToPreserve } from './routes-kept.js';
 
 /** The time that a daemon may need to start, or to notice that an interface was set down. */
@@ -54,11 +54,11 @@ interface NodeHistory {
  */
 export class HostRestoredInvariant implements Invariant {
   readonly name = 'S7';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #histories = new Map<string, NodeHistory>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     for (const { name, nets } of facts.cluster.nodes) {

@@ -64,7 +64,7 @@ export interface ActualHostState {
 }
 
 /** The facts that an invariant may inspect. */
-export interface ClusterViewForInvariants {
+export interface ClusterFacts {
   readonly cluster: Cluster;
   /** The names of the nodes. */
   readonly nodes: readonly string[];
@@ -136,10 +136,10 @@ export interface Invariant {
 /** Dispatches each hook to the invariants that implement it. */
 export class InvariantSet {
   readonly #list: readonly Invariant[];
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #by: { [Hook in keyof Required<Invariant>]: Invariant[] };
 
-  constructor(facts: ClusterViewForInvariants, list: readonly Invariant[]) {
+  constructor(facts: ClusterFacts, list: readonly Invariant[]) {
     this.#facts = facts;
     this.#list = list;
     const having = (hook: keyof Invariant): Invariant[] => list.filter((one) => one[hook] !== undefined);

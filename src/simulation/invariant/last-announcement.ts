@@ -1,6 +1,6 @@
 import { parseAnnouncement } from '../../../drivers/simulator/clients/client.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * The gate (baton's nftables rules) blocks the addresses this long before the lease ends, in addition to the time that
@@ -16,11 +16,11 @@ const ROUNDING_MS: Ms = 1;
  */
 export class OwnerAnnouncesLastInvariant implements Invariant {
   readonly name = 'S9';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps each address to the node that announced it last. */
   readonly #last = new Map<string, string>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

@@ -4,7 +4,7 @@ import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Input, Ms } from '../../core/input.js';
 import { MAX_CLOCK_RATE_ERROR } from '../../core/wire/clock.js';
 import { packageOfAddress } from './connection-owner.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** The time after the last fault from which a cluster counts as fault-free, in units of `nodeTimeout`. */
 const SETTLED_TIMEOUTS = 5;
@@ -31,7 +31,7 @@ interface Move {
  */
 export class LosslessMoveInvariant implements Invariant {
   readonly name = 'L9';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /** Maps each address to its latest move. */
   readonly #moves = new Map<string, Move>();
@@ -45,7 +45,7 @@ export class LosslessMoveInvariant implements Invariant {
   /** Set once an operator has used `--end-drain`, which may also apply to a move that has not begun yet. */
   #mayEndDrainsEarly = false;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster, NodeNet, Package } from '../../config/cluster.js';
 import type { Input, Ms } from '../../core/input.js';
 import { maxLossDetectionMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** With more loss than this range, the polls and heartbeats may declare the NIC or its node dead first. */
 const LOSS_PERCENT = { min: 5, max: 40 };
@@ -24,12 +24,12 @@ interface Obligation {
  */
 export class LossyLinkLeftInvariant implements Invariant {
   readonly name = 'L13';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   #obligation: Obligation | null = null;
   #isExcused = false;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

@@ -3,7 +3,7 @@ import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { packagesWithPrograms, programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { MONITOR_QUEUE_WAIT_MAX_MS } from '../../core/takeover/program/monitoring.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 const SLACK_MS: Ms = 2000;
@@ -14,10 +14,10 @@ const SLACK_MS: Ms = 2000;
  */
 export class MonitorsRunInvariant implements Invariant {
   readonly name = 'L8';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #monitored: { owner: string; id: string; name: string; unmonitored: ConditionTimeLimitTracker }[];
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#monitored = packagesWithPrograms(facts.cluster).flatMap((pkg) => {
       const programs = programsInStartOrder(pkg).filter(({ commands }) => commands.monitor !== undefined);

@@ -4,7 +4,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { CableHistory, type NodeNic } from './cable-history.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** baton may act on a fault for this long after its end, because periodic bursts have long pauses. */
 export const RECENT_MS: Ms = 120_000;
@@ -20,10 +20,10 @@ const QUALITY_CAUSES: readonly string[] = ['lossy', 'small-frames', 'impaired'];
  */
 export class NoFalseBlameInvariant implements Invariant {
   readonly name = 'S26';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #history: CableHistory;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#history = new CableHistory(lab.network);
   }

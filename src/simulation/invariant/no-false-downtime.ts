@@ -10,7 +10,7 @@ import type { DaemonRun } from '../../uptime/timeline.js';
 import { PackageAvailabilityLogger } from '../../uptime/watch.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import type { ClientExperience } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** A verdict may pass through `down` during a move or a restart. It counts once it has lasted this long. */
 const LASTING_MS: Ms = 3000;
@@ -37,13 +37,13 @@ interface ObservedDaemon {
  */
 export class NoFalseDowntimeInvariant implements Invariant {
   readonly name = 'S24';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
   readonly #daemons = new Map<string, ObservedDaemon>();
   #verdictsReadAt: Ms = 0;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab, clients: ClientExperience) {
     this.#facts = facts;
     this.#lab = lab;
     this.#clients = clients;

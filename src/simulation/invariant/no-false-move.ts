@@ -1,4 +1,4 @@
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /**
  * The causes of a move that network noise could trigger. All other moves come from an operator or from the configured
@@ -23,10 +23,10 @@ const UNWANTED: readonly string[] = [
  */
 export class NoFalseFailoverInvariant implements Invariant {
   readonly name = 'S10';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   #armed = false;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

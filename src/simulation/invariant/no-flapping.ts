@@ -3,7 +3,7 @@ import type { Node } from '../../core/node.js';
 import { isFailover } from './back-off.js';
 import { addressesOf } from './client-experience.js';
 import { FAILBACK_HEALTHY_TIMEOUTS } from './healthy-target.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** The tolerance factor for clocks, which may run fast by 0.1%. */
 const SLACK = 0.99;
@@ -24,11 +24,11 @@ export function failoverCountResetKey({ node, package: name = '' }: NodeEvent, {
  */
 export class NoFlappingInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** The times of the failbacks of a node's network, or of the automatic moves of a package under one coordinator. */
   readonly #times = new Map<string, Ms[]>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

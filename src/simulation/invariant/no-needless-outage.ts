@@ -9,7 +9,7 @@ import { macvlanName } from '../../core/wire/macvlan.js';
 import { requireClusterNode } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { NodeOrders } from './node-orders.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 import { RoleDelays } from './role-delays.js';
@@ -42,7 +42,7 @@ interface ProtectedNode {
  */
 export class NoNeedlessOutageInvariant implements Invariant {
   readonly name = 'S25';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
   readonly #protected = new Map<string, ProtectedNode>();
@@ -53,7 +53,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
   #disturbances = 0;
   #changedAt: Ms;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab, clients: ClientExperience) {
     this.#facts = facts;
     this.#lab = lab;
     this.#clients = clients;

@@ -1,14 +1,14 @@
 /** Tracks which nodes hear each other, from the heartbeats that the simulated network delivers. */
 import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import type { Input, Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 
 export class NodeContacts {
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps a receiver and a sender to the latest period in which heartbeats arrived without a gap. */
   readonly #periods = new Map<string, { from: Ms; to: Ms }>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

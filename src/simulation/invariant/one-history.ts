@@ -5,7 +5,7 @@ import type { Input, Ms } from '../../core/input.js';
 import type { ClusterState } from '../../core/membership/replication/cluster-state.js';
 import type { DurableRecord } from '../../core/membership/state.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { NodeContacts } from './node-contacts.js';
 
 const SAMPLE_EVERY_MS: Ms = 100;
@@ -18,7 +18,7 @@ const REUNION_TIMEOUTS = 6;
  */
 export class OneHistoryInvariant implements Invariant {
   readonly name = 'L15';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #contacts: NodeContacts;
   readonly #stored = new Map<string, ClusterState | null>();
   /** The latest daemon of each node. */
@@ -29,7 +29,7 @@ export class OneHistoryInvariant implements Invariant {
   #hasLostState = false;
   #dividedSince: Ms | null = null;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#contacts = new NodeContacts(facts);
   }

@@ -2,7 +2,7 @@ import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** A switch that sees a MAC on two ports within this time treats it as a loop or an attack. */
 const WITHIN_MS: Ms = 1000;
@@ -88,7 +88,7 @@ export function findMacFlaps(
  */
 export class MacOnOnePortInvariant implements Invariant {
   readonly name = 'S8';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** The recent `mac-taken`, `mac-tested` and `port` events, newest last. */
   #recorded: NodeEvent[] = [];
   /** Maps each MAC to the time at which it began to be sent from a port that an exception permits. */
@@ -101,7 +101,7 @@ export class MacOnOnePortInvariant implements Invariant {
   /** Maps a node to the last time that it had no power. A boot gives each NIC its permanent MAC again. */
   readonly #unpoweredAt = new Map<string, Ms>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

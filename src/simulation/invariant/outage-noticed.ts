@@ -10,7 +10,7 @@ import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 const WITHIN_MS: Ms = 10_000;
 /** Without an observer, the failing clients may all be banned, which baton assumes for 10 s after the port's last answer. */
@@ -44,7 +44,7 @@ interface OutageCause {
  */
 export class OutageNoticedInvariant implements Invariant {
   readonly name = 'L12';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #clients: ClientExperience;
   readonly #outages = new Map<string, OutageCause & { since: Ms; isNoticed?: true }>();
@@ -52,7 +52,7 @@ export class OutageNoticedInvariant implements Invariant {
   readonly #witnesses = new Map<string, Node[]>();
   #faultFreeSince: Ms = 0;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab, clients: ClientExperience) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab, clients: ClientExperience) {
     this.#facts = facts;
     this.#lab = lab;
     this.#clients = clients;

@@ -1,5 +1,5 @@
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 
 interface Since {
   node: string;
@@ -14,11 +14,11 @@ interface Since {
  * netlink calls is excluded too, because one change consists of many calls.
  */
 export class ConditionTimeLimitTracker {
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #withinMs: Ms;
   readonly #open = new Map<string, Since>();
 
-  constructor(facts: ClusterViewForInvariants, withinMs: Ms) {
+  constructor(facts: ClusterFacts, withinMs: Ms) {
     this.#facts = facts;
     this.#withinMs = withinMs;
   }

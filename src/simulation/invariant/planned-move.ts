@@ -2,7 +2,7 @@ import type { Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** The longest downtime of a planned move, in the simulator or on a real kernel and under any load. */
 const DOWNTIME_MAX_MS: Ms = 1000;
@@ -21,11 +21,11 @@ interface Move {
  */
 export class PlannedMoveInvariant implements Invariant {
   readonly name = 'L4';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** The moves in progress, keyed by address. */
   readonly #moves = new Map<string, Move>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

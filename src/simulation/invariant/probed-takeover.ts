@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The faults that cannot keep a probe or its answer from arriving. */
 const PROCESS_FAULTS: readonly Fault['fault'][] = ['freeze', 'freeze-for', 'kill', 'stop', 'restart', 'power-off'];
@@ -12,14 +12,14 @@ const PROCESS_FAULTS: readonly Fault['fault'][] = ['freeze', 'freeze-for', 'kill
  */
 export class ProbedTakeoverInvariant implements Invariant {
   readonly name = 'S1';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /** The nodes that answered for each address before the latest change. */
   readonly #answering = new Map<string, readonly string[]>();
   /** The last time at which the network had a fault. It is Infinity while it has one. */
   #disturbedAt: Ms = -Infinity;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

@@ -6,7 +6,7 @@ import type { Input, Ms, ProgramRun } from '../../core/input.js';
 import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { TrackedProgramRun } from '../../core/takeover/program/state.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { relaySource } from './scripts-exclusive.js';
 
 /** The time after the last fault by which every node knows what it may run, in units of `nodeTimeout`. */
@@ -29,7 +29,7 @@ const mayOverlap = (run: ProgramRun, other: ProgramRun): boolean =>
  */
 export class ProgramOrderInvariant implements Invariant {
   readonly name = 'S11';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /**
    * The programs that have not been stopped since their start, keyed by node, boot number, package and program, such as
@@ -44,7 +44,7 @@ export class ProgramOrderInvariant implements Invariant {
   /** Maps each node to the addresses that its daemon last asked its nftables rules to let through. */
   readonly #opened = new Map<string, readonly string[]>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     for (const node of facts.nodes) this.#keeper(node).onRun = (action) => this.#run(node, action);

@@ -2,7 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
 import type { Ms } from '../../core/input.js';
 import { providerTargets } from '../../core/takeover/provider/state.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The longest delay before a node claims an address again, and the interval between its verifications. */
 const BACK_OFF_MAX_MS: Ms = 60_000;
@@ -27,12 +27,12 @@ export function findMisdirectedAddresses({ provider, daemons }: Network): string
  */
 export class ProviderAssignmentInvariant implements Invariant {
   readonly name = 'L11';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #withinMs: Ms;
   #wrongSince: Ms | null = null;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     const { answersIn, takes } = lab.network.provider!.delays;

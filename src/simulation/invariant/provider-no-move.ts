@@ -1,6 +1,6 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /**
  * Rule S22: a fault of the provider alone never makes a package fail over. The rule applies until the first fault of
@@ -8,10 +8,10 @@ import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant
  */
 export class ProviderMovesNothingInvariant implements Invariant {
   readonly name = 'S22';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

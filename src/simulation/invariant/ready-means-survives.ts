@@ -4,7 +4,7 @@ import type { Package } from '../../config/cluster.js';
 import type { Input, Ms } from '../../core/input.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { addressesOf } from './client-experience.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The status has settled this long after the start, and evictions are over this long after a loss, in multiples of `nodeTimeout`. */
 const SETTLED_TIMEOUTS = 3;
@@ -17,7 +17,7 @@ const SURVIVES_WITHIN_TIMEOUTS = 15;
  */
 export class ReadyMeansSurvivesInvariant implements Invariant {
   readonly name = 'L16';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   #isExcused = false;
   /** The packages that must survive. It is null until the power loss. */
@@ -25,7 +25,7 @@ export class ReadyMeansSurvivesInvariant implements Invariant {
   /** The node that last answered for each package, because one that has lost its power answers for none. */
   readonly #served = new Map<Package, string | undefined>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

@@ -6,7 +6,7 @@ import type { Action } from '../../core/action.js';
 import type { ConfigTextId } from '../../core/configured/revision.js';
 import { configTextId } from '../../core/configured/revision-record.js';
 import type { Input } from '../../core/input.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * Rule S28: no node activates a file that was left on its disk if the file names an arbiter that does not exist, or a
@@ -15,7 +15,7 @@ import type { ClusterViewForInvariants, Invariant } from './invariant.js';
  */
 export class RejectedFileInvariant implements Invariant {
   readonly name = 'S28';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   /** The nodes on whose disks the scenario's later file was left. */
   readonly #edited = new Set<string>();
@@ -25,7 +25,7 @@ export class RejectedFileInvariant implements Invariant {
   readonly #holders = new Set<string>();
   readonly #revisions = new Set<number>();
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }

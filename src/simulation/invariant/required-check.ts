@@ -6,7 +6,7 @@ import { floatingAddressesOfPackage } from '../../core/takeover/floating/floatin
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * The time to react to a failed check, in units of `nodeTimeout`. The result reaches the coordinator and its order
@@ -31,7 +31,7 @@ export const hasRequiredCheck = ({ checks }: Package): boolean => checks?.some((
  */
 export class RequiredCheckInvariant implements Invariant {
   readonly name = 'S17';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #packages: readonly Package[];
   /** Maps each package to the nodes that answered for it at the last change. */
@@ -40,7 +40,7 @@ export class RequiredCheckInvariant implements Invariant {
   readonly #firstRun = new Map<string, Ms>();
   #disturbances = -1;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     this.#packages = facts.cluster.packages.filter(hasRequiredCheck);

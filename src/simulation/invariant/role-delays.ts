@@ -1,7 +1,7 @@
 /** Restates when rules H1 and H2 may keep the coordinator's role from the active node, in terms of injected faults. */
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants, NodeEvent } from './invariant.js';
+import type { ClusterFacts, NodeEvent } from './invariant.js';
 
 /** A node that has lost its lease this often asks for the role only after `LEASE_TIMEOUTS` times `nodeTimeout`. */
 const LEASE_LOSSES = 3;
@@ -11,7 +11,7 @@ const LEASE_TIMEOUTS = 10 + 4;
 const RETRY_TIMEOUTS = 300;
 
 export class RoleDelays {
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #unstableUntil = new Map<string, Ms>();
   readonly #delayedUntil = new Map<string, Ms>();
   readonly #harmedUntil = new Map<string, Ms>();
@@ -19,7 +19,7 @@ export class RoleDelays {
   /** The times of the last few faults. Any of them may have cost a follower its lease. */
   #injectedAt: Ms[] = [];
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

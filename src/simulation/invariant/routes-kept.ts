@@ -4,7 +4,7 @@ import type { Action } from '../../core/action.js';
 import type { Input, Ms, Route } from '../../core/input.js';
 import { isSubstituteRoute, originalRoute } from '../../core/takeover/switch/substitute-routes.js';
 import { maxKernelChangeMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /**
@@ -49,7 +49,7 @@ export function routesToPreserve(routes: readonly Route[]): string[] {
  */
 export class RoutesPreservedInvariant implements Invariant {
   readonly name = 'S7';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps each node to snapshots of its routes from when its NICs were healthy, newest last. */
   readonly #snapshots = new Map<string, RouteSnapshot[]>();
   readonly #lists = new Map<string, readonly Route[]>();
@@ -77,7 +77,7 @@ export class RoutesPreservedInvariant implements Invariant {
   readonly #powerLosses = new Map<string, number>();
   readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#overdue = new ConditionTimeLimitTracker(facts, 2 * maxKernelChangeMs());
   }

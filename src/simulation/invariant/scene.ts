@@ -5,7 +5,7 @@ import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/input.js';
 import { allInvariants, type InvariantOptions } from './all.js';
 import { ForcedQuorumInvariant } from './forced-quorum.js';
-import { InvariantSet, type ClusterViewForInvariants, type ActualHostState, type InvariantName } from './invariant.js';
+import { InvariantSet, type ClusterFacts, type ActualHostState, type InvariantName } from './invariant.js';
 import { VoterHistory } from './voter-history.js';
 
 const SYSCTL = /^(ipv[46]\/(?:conf|neigh))\/([^/]+)\/(\w+)$/;
@@ -62,7 +62,7 @@ class SimulatedHost implements ActualHostState {
 }
 
 /** Connects the invariants to a simulator lab. Create it after the simulation is built and before the daemons start. */
-export class SimulatedClusterView implements ClusterViewForInvariants {
+export class SimulatedClusterFacts implements ClusterFacts {
   readonly lab: SimulatorLab;
   readonly cluster: Cluster;
   readonly nodes: readonly string[];
@@ -71,10 +71,10 @@ export class SimulatedClusterView implements ClusterViewForInvariants {
   readonly isUnopened = false;
   readonly #forcedQuorum: ForcedQuorumInvariant | null;
   readonly #hosts = new Map<string, SimulatedHost>();
-  readonly #violated: ClusterViewForInvariants['violated'];
+  readonly #violated: ClusterFacts['violated'];
   #touched = new Set<string>();
 
-  constructor(lab: SimulatorLab, violated: ClusterViewForInvariants['violated'], options: InvariantOptions = {}) {
+  constructor(lab: SimulatorLab, violated: ClusterFacts['violated'], options: InvariantOptions = {}) {
     this.lab = lab;
     this.#violated = violated;
     const { sim, hosts, daemons } = lab.network;

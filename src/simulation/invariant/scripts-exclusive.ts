@@ -4,7 +4,7 @@ import type { Input } from '../../core/input.js';
 import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import type { LocalPackageState } from '../../core/environment.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
 import { isRelayed } from '../../core/membership/moves/move.js';
 
@@ -44,7 +44,7 @@ export function relaySource({ cluster, options, state }: Node, name: string): st
  */
 export class OneScriptAtATimeInvariant implements Invariant {
   readonly name = 'S11';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /**
    * Maps a node and package, such as `alpha web`, to the package's last logged state on that node. It is absent if a
    * recording begins mid-run and nothing was logged yet.
@@ -61,7 +61,7 @@ export class OneScriptAtATimeInvariant implements Invariant {
   /** Maps each node to the configuration that its daemon runs, or ran last. */
   readonly #clusters = new Map<string, Cluster>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#fenced = new FencedNodeTracker(facts);
   }

@@ -1,7 +1,7 @@
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * The time within which a split brain must end once the two nodes have contact, in units of `nodeTimeout`: one to
@@ -23,7 +23,7 @@ interface ContactPeriod {
  */
 export class SplitBrainResolvesInvariant implements Invariant {
   readonly name = 'S1';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #sent = new WeakMap<Uint8Array, string>();
   /** The contact periods, keyed by the receiving node. With two nodes, the sender is always the other one. */
   readonly #contacts = new Map<string, ContactPeriod>();
@@ -34,7 +34,7 @@ export class SplitBrainResolvesInvariant implements Invariant {
   readonly #gapMs: Ms;
   readonly #withinMs: Ms;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     const { nodeTimeoutMs, pollMs } = facts.cluster.timing;
     this.#gapMs = 2 * pollMs + nodeTimeoutMs;

@@ -1,5 +1,5 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * Rule S14: no two nodes that can reach a disk have it mounted, and no node writes to it after another has mounted it.
@@ -8,7 +8,7 @@ import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 export class SingleMountInvariant implements Invariant {
   readonly name = 'S14';
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     lab.network.sim.storage.onHarm = (text) => facts.violated('S14', text);
   }
 }

@@ -2,7 +2,7 @@ import type { SplitBrainInterval } from '../../../drivers/lab.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 export function describeSplitBrain({ address, nodes, fromMs, toMs }: SplitBrainInterval): string {
   const lengthMs = (toMs - fromMs).toFixed(1);
@@ -26,12 +26,12 @@ export function checkSplitBrainLimit(overlaps: readonly SplitBrainInterval[], al
  */
 export class SingleOwnerInvariant implements Invariant {
   readonly name = 'S1';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
 
   /** Whether a cluster that began with `quorum: none` has switched to a quorum on any node (rule F13). */
   #hasSwitched = false;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

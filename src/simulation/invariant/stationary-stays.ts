@@ -3,7 +3,7 @@ import type { KernelNetworkChange } from '../../core/action.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /**
@@ -32,7 +32,7 @@ export function findMisplacedAddresses(
  */
 export class StationaryAddressInvariant implements Invariant {
   readonly name = 'S3';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /** Maps each stationary address to its node. */
   readonly #owner = new Map<string, string>();
   /** The addresses whose last addition or removal was made by their node's netlink worker. */
@@ -41,7 +41,7 @@ export class StationaryAddressInvariant implements Invariant {
   readonly #count = new Map<string, number>();
   readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#overdue = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
     for (const node of facts.cluster.nodes)

@@ -2,7 +2,7 @@ import type { Action } from '../../core/action.js';
 import type { Input } from '../../core/input.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../../core/membership/replication/cluster-state.js';
 import type { Revision } from '../../core/configured/revision.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**
  * Rule S16: a node never activates a configuration revision that too few voters have stored, because it could be lost.
@@ -11,14 +11,14 @@ import type { ClusterViewForInvariants, Invariant } from './invariant.js';
  */
 export class RevisionStoredByQuorumInvariant implements Invariant {
   readonly name = 'S16';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   /**
    * Maps each configuration revision to the nodes that were asked to store a cluster state that contains it (`nodes`),
    * and to the smallest number of nodes that can commit one of those states (`enough`).
    */
   readonly #stored = new Map<string, { nodes: Set<string>; enough: number }>();
 
-  constructor(facts: ClusterViewForInvariants) {
+  constructor(facts: ClusterFacts) {
     this.#facts = facts;
   }
 

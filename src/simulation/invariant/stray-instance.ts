@@ -6,7 +6,7 @@ import type { Input, Ms, ProgramRun } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { STANDBY_PROGRAM_PROBE_INTERVAL_MS } from '../../core/takeover/program/probing.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 const SLACK_MS: Ms = 2000;
@@ -21,7 +21,7 @@ const KNOWN_AFTER_TIMEOUTS = 3;
  */
 export class StrayProgramHandledInvariant implements Invariant {
   readonly name = 'S18';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #packages: { pkg: Package; unreported: ConditionTimeLimitTracker }[];
   /** The time at which a node raised the alarm for a program that was started outside baton, keyed by `node package`. */
@@ -29,7 +29,7 @@ export class StrayProgramHandledInvariant implements Invariant {
   /** The last time at which any fault was active, other than a program that was started outside baton. */
   #disturbedAt: Ms = -Infinity;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     const withinMs = (pkg: Package): Ms =>

@@ -5,7 +5,7 @@ import type { NodeNet } from '../../config/cluster.js';
 import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import type { Ms } from '../../core/input.js';
 import { maxNicFailoverMs } from './bounds.js';
-import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 
 /** The number of polling windows after a start in which links come up and their health is determined. */
@@ -28,13 +28,13 @@ const LONG_POLLS = 6 * 25;
  */
 export class TimelyNicFailoverInvariant implements Invariant {
   readonly name = 'L2';
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #overdue: ConditionTimeLimitTracker;
   readonly #overdueSmall: ConditionTimeLimitTracker;
   readonly #nets: { node: string; own: NodeNet }[] = [];
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     const { timing, nets, nodes } = facts.cluster;

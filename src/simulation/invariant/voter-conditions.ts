@@ -2,7 +2,7 @@
 import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 
 /** The name of the arbiter among the voters, as in the scenario language. */
@@ -34,7 +34,7 @@ export class VoterConditions {
   /** The configured nodes, followed by the arbiter if there is one. */
   readonly voters: readonly string[];
   readonly nodes: readonly string[];
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   readonly #conditions = new Map<string, Condition>();
   /** The end of the last flapping link or burst of loss. */
@@ -42,7 +42,7 @@ export class VoterConditions {
   #disturbances = 0;
   #changedAt: Ms;
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     this.nodes = facts.cluster.nodes.map(({ name }) => name);

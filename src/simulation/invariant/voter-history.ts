@@ -10,7 +10,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../core/action.js';
 import type { Input, Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
-import type { ClusterViewForInvariants } from './invariant.js';
+import type { ClusterFacts } from './invariant.js';
 import { ARBITER, VoterConditions } from './voter-conditions.js';
 import { canElect, isMajority, subsets, votersAfter, type VoterSet } from './voter-sets.js';
 
@@ -37,7 +37,7 @@ export class VoterHistory {
   readonly conditions: VoterConditions;
   /** The last force, until all nodes that were missing then have rejoined. */
   lastForce: ForcedQuorum | null = null;
-  readonly #facts: ClusterViewForInvariants;
+  readonly #facts: ClusterFacts;
   readonly #lab: SimulatorLab;
   #sets: VoterSet[];
   /** Whether a package has been served, which proves that the cluster has formed. */
@@ -56,7 +56,7 @@ export class VoterHistory {
   /** The inputs of the last search for further sets, which need not be repeated. */
   #searched = '';
 
-  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+  constructor(facts: ClusterFacts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     this.conditions = new VoterConditions(facts, lab);

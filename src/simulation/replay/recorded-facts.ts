@@ -9,7 +9,7 @@ import type { GateRelay } from '../../core/io/relay.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { withoutZone } from '../../core/wire/ip.js';
 import { allInvariants, type InvariantOptions } from '../invariant/all.js';
-import { InvariantSet, type ClusterViewForInvariants, type InvariantName } from '../invariant/invariant.js';
+import { InvariantSet, type ClusterFacts, type InvariantName } from '../invariant/invariant.js';
 import type { RecordingPlayer } from './player.js';
 import { RecordedAddressOwnership } from './recorded-owners.js';
 import { RecordedHost } from './recorded-host.js';
@@ -19,7 +19,7 @@ interface Timer {
   run: () => void;
 }
 
-export class RecordedClusterView implements ClusterViewForInvariants {
+export class RecordedClusterFacts implements ClusterFacts {
   readonly lab = null;
   isUnopened = false;
   readonly cluster: Cluster;
@@ -30,7 +30,7 @@ export class RecordedClusterView implements ClusterViewForInvariants {
   /** The nodes whose recording has ended. */
   readonly ended = new Set<string>();
   readonly #hosts = new Map<string, RecordedHost>();
-  readonly #violated: ClusterViewForInvariants['violated'];
+  readonly #violated: ClusterFacts['violated'];
   readonly #timers: Timer[] = [];
   readonly #unobservedFailovers = new Map<string, Action[]>();
   #now: Ms;

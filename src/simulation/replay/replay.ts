@@ -19,7 +19,7 @@ import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import type { InvariantName } from '../invariant/invariant.js';
 import { alignRecordingClocks, INPUTS_PER_PROGRESS_REPORT, type CrossNodeClockAlignment } from './clock.js';
 import { RecordingPlayer, type ReplayDifference } from './player.js';
-import { RecordedClusterView } from './recorded-facts.js';
+import { RecordedClusterFacts } from './recorded-facts.js';
 import { layoutFromConfig } from './recorded-layout.js';
 import { statusToInitialEvents } from './initial-events.js';
 import { openRecording, readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';
@@ -152,7 +152,7 @@ class Replay {
   readonly #tapes: readonly RecordingFile[];
   readonly #clock: CrossNodeClockAlignment;
   readonly #options: ReplayOptions;
-  readonly #scene: RecordedClusterView;
+  readonly #scene: RecordedClusterFacts;
   readonly #from: Ms;
   readonly #timeline: ReplayedEventLogEntry[] = [];
   readonly #initialState: ReplayedEventLogEntry[] = [];
@@ -174,7 +174,7 @@ class Replay {
     const violated = (invariant: InvariantName, text: string): void => {
       this.#violation ??= { invariant, at: this.#scene.now() - this.#from, text };
     };
-    this.#scene = new RecordedClusterView(clusters, this.#from, violated, { isEstimated: clock.uncertaintyMs > 0 });
+    this.#scene = new RecordedClusterFacts(clusters, this.#from, violated, { isEstimated: clock.uncertaintyMs > 0 });
   }
 
   async run(): Promise<ReplayReport> {

@@ -3,7 +3,7 @@ import type { Ms } from '../../core/input.js';
 import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import type { FailableComponent } from './components.js';
 import { simulateFaults } from './simulation-run.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { failuresBesidesSplitBrain } from '../report.js';
 
 export interface AuditCase {
@@ -51,7 +51,7 @@ export interface AuditCaseResult {
 
 /** Runs a brief simulation, which continues to its full length only while a service is down. */
 export async function runAuditCase(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   { parts, faults, seed = 1 }: AuditCase,
 ): Promise<AuditCaseResult> {
   const timedFaults = faults.map((fault) => ({ at: 0, fault }));
@@ -72,7 +72,7 @@ export async function runAuditCase(
 }
 
 function effectsOf(
-  { cluster }: WhatIfClusterInput,
+  { cluster }: WhatIfSituation,
   { packages, addresses }: SimulationOutcome,
   parts: AuditCase['parts'],
 ): FailureEffect[] {

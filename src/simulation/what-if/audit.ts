@@ -11,7 +11,7 @@ import { runAuditCases } from './jobs.js';
 import { buildSimulationModel } from './model.js';
 import { listComponents, listServiceComponents, type FailableComponent } from './components.js';
 import { buildWhatIfScenario } from './simulation-run.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { servicesLostIn, type AuditCaseResult, type AuditCase } from './audit-case.js';
 import { packageVersion } from '../../config/version.js';
 
@@ -57,16 +57,16 @@ export interface AuditOptions {
 
 /** An audit with the result of every pair of faults, of which its report has only the harmful ones. */
 export interface CompleteAudit {
-  situation: WhatIfClusterInput;
+  situation: WhatIfSituation;
   report: AuditResult;
   pairs: AuditCaseResult[];
 }
 
 /** Simulates the cases, and returns their results in the same order. Throws a `SimulationError` if one could not be simulated. */
-export type CaseSimulator = (situation: WhatIfClusterInput, cases: readonly AuditCase[]) => Promise<AuditCaseResult[]>;
+export type CaseSimulator = (situation: WhatIfSituation, cases: readonly AuditCase[]) => Promise<AuditCaseResult[]>;
 
 /** Identifies what a simulation reads. The comments and the layout of the file are no part of that. */
-function inputsOf(situation: WhatIfClusterInput): string {
+function inputsOf(situation: WhatIfSituation): string {
   return JSON.stringify({ ...situation, fileDigest: undefined, cluster: situation.cluster.digest });
 }
 
@@ -93,12 +93,12 @@ export function createCaseSimulator({ jobs, onTried, signal }: Omit<AuditOptions
 }
 
 /** Runs the audit. Throws a `SimulationError` if any fault could not be simulated. */
-export async function runAudit(situation: WhatIfClusterInput, options: AuditOptions): Promise<AuditResult> {
+export async function runAudit(situation: WhatIfSituation, options: AuditOptions): Promise<AuditResult> {
   return (await runCompleteAudit(situation, options.double, createCaseSimulator(options))).report;
 }
 
 export async function runCompleteAudit(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   double: boolean,
   simulate: CaseSimulator,
 ): Promise<CompleteAudit> {
@@ -148,7 +148,7 @@ export function holdersIn(trials: readonly AuditCaseResult[]): Record<string, st
 }
 
 function findUntestedPackages(
-  { from, cluster, deviations }: WhatIfClusterInput,
+  { from, cluster, deviations }: WhatIfSituation,
   singles: readonly AuditCaseResult[],
 ): string[] {
   const served = Object.keys(holdersIn(singles));

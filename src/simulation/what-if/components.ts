@@ -2,7 +2,7 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import { arbiterKind } from './user-faults.js';
 import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
 import { testsService } from '../../core/placement/candidates/priorities.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
@@ -32,7 +32,7 @@ export interface FailableComponent {
 }
 
 /** Returns the components that can fail, leaving out any that are already down. */
-export function listComponents(situation: WhatIfClusterInput): FailableComponent[] {
+export function listComponents(situation: WhatIfSituation): FailableComponent[] {
   const { cluster, wiring, deviations } = situation;
   const silent = [...deviations.lost, ...deviations.left];
   const living = cluster.nodes.filter(({ name }) => !silent.includes(name));
@@ -139,7 +139,7 @@ function nicsOf(cluster: Cluster, node: string): string[] {
 }
 
 /** Returns each private network as one component, unless it is equivalent to a single switch. */
-function privateNetComponents({ cluster, wiring }: WhatIfClusterInput): FailableComponent[] {
+function privateNetComponents({ cluster, wiring }: WhatIfSituation): FailableComponent[] {
   return cluster.nets.flatMap(({ name, heartbeat }): FailableComponent[] => {
     const segment = wiring.segments.find(({ nets }) => nets.includes(name));
     if (heartbeat !== 'private' || segment === undefined) return [];

@@ -8,7 +8,7 @@ import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from './reproduce-state.js';
 import { buildSimulationModel } from './model.js';
 import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { inferWiringOfCards } from './shared-cards.js';
 
 export interface AddressImpact {
@@ -32,8 +32,8 @@ const APPLY = 'apply next --cold';
  * simulated cluster rejects the file, or if the simulation exceeds its time limit.
  */
 export async function simulateConfigChange(
-  now: WhatIfClusterInput,
-  next: WhatIfClusterInput,
+  now: WhatIfSituation,
+  next: WhatIfSituation,
   moves: readonly string[][],
   onProgress?: (text: string) => void,
 ): Promise<AddressImpact[]> {
@@ -65,10 +65,10 @@ export async function simulateConfigChange(
   });
 }
 
-function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, moves: readonly string[][]): Scenario {
+function buildChangeScenario(now: WhatIfSituation, next: WhatIfSituation, moves: readonly string[][]): Scenario {
   const both = union(now.cluster, next.cluster);
   const wiring = inferWiringOfCards(both, [], now.bondPorts);
-  const hasArbiterHost = ({ cluster }: WhatIfClusterInput): boolean => arbiterHosts(cluster).length > 0;
+  const hasArbiterHost = ({ cluster }: WhatIfSituation): boolean => arbiterHosts(cluster).length > 0;
   const { quorum } = (hasArbiterHost(now) ? now : next).cluster;
   // One simulated etcd serves as the arbiter for both configurations.
   const [first, second] = [now, next].map((input) => {

@@ -6,7 +6,7 @@ import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { withPackageOverride } from '../../core/placement/candidates/eligibility.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 
 /**
  * Recreates each ban (a mark on a node where a package failed) by starting the package on that node and letting the
@@ -14,7 +14,7 @@ import type { WhatIfClusterInput } from './situation.js';
  */
 export async function reproducePackageBansInLab(
   lab: ScenarioTestEnvironment,
-  { cluster, deviations }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfSituation,
 ): Promise<void> {
   for (const name of new Set(deviations.bans.map((ban) => ban.package))) {
     const run = (verb: string, ...flags: string[]) =>
@@ -41,10 +41,7 @@ export async function reproducePackageBansInLab(
  * Writes the failover counts into the cluster state of each simulated node, because no command sets them, and real failovers would
  * move other packages too. Returns what could not be restored.
  */
-export function reproduceFailoverCountsInLab(
-  lab: ScenarioTestEnvironment,
-  { deviations }: WhatIfClusterInput,
-): string[] {
+export function reproduceFailoverCountsInLab(lab: ScenarioTestEnvironment, { deviations }: WhatIfSituation): string[] {
   const counts = Object.entries(deviations.failovers);
   if (!(lab instanceof SimulatorLab))
     return counts.map(([name]) => `the number of recent failovers of package ${name} could not be reproduced`);

@@ -5,7 +5,7 @@ import { heartbeatCables } from '../../core/configured/heartbeat-cables.js';
 import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
 import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
 import { physicalNicName, type FailableComponent } from './components.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { isServiceFault, servicesLostIn, type AuditCaseResult } from './audit-case.js';
 
 export interface AuditFinding {
@@ -22,7 +22,7 @@ export interface AuditFinding {
 }
 
 export function findSinglePointsOfFailure(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   singles: readonly AuditCaseResult[],
 ): AuditFinding[] {
   return [
@@ -37,7 +37,7 @@ export function revealsSinglePointOfFailure(trial: AuditCaseResult): boolean {
   return !isServiceFault(trial) && (servicesLostIn(trial).length > 0 || trial.twoHolders.length > 0);
 }
 
-function servicesLost(situation: WhatIfClusterInput, singles: readonly AuditCaseResult[]): AuditFinding[] {
+function servicesLost(situation: WhatIfSituation, singles: readonly AuditCaseResult[]): AuditFinding[] {
   const byPart = new Map<string, AuditCaseResult[]>();
   for (const trial of singles) {
     if (!revealsSinglePointOfFailure(trial)) continue;
@@ -101,7 +101,7 @@ function splitBrainFix(cluster: Cluster): string {
  * point that lacks it.
  */
 function suggestFix(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   part: AuditCaseResult['parts'][number],
   trials: readonly AuditCaseResult[],
 ): string {
@@ -164,7 +164,7 @@ function suggestFix(
 const PROVIDER_FIX = "Restore access to the provider's API. To see the error, run baton status on the active node.";
 
 /** Returns the fix for a link of a routed network, where a standby interface is impossible. */
-function routedNetFix(situation: WhatIfClusterInput, part: AuditCaseResult['parts'][number]): string | null {
+function routedNetFix(situation: WhatIfSituation, part: AuditCaseResult['parts'][number]): string | null {
   const { cluster, wiring } = situation;
   if (part.kind !== 'switch' && part.kind !== 'NIC' && part.kind !== 'trunk') return null;
   const nets = part.kind === 'switch' ? wiring.switches[part.name]!.nets : netsOfPart(situation, part);
@@ -181,7 +181,7 @@ function routedNetFix(situation: WhatIfClusterInput, part: AuditCaseResult['part
 }
 
 /** Returns the fix if the present state of the cluster keeps a package down, rather than its configuration. */
-function currentStateFix({ cluster, deviations }: WhatIfClusterInput, lost: ReadonlySet<string>): string | null {
+function currentStateFix({ cluster, deviations }: WhatIfSituation, lost: ReadonlySet<string>): string | null {
   const stopped = cluster.packages.find(
     ({ name, stopAfterMoves = Infinity }) => lost.has(name) && (deviations.failovers[name] ?? 0) >= stopAfterMoves,
   );
@@ -245,7 +245,7 @@ function nodesWithout({ nodes, nets: all }: Cluster, nets: readonly string[], ni
 }
 
 function netsOfPart(
-  { cluster, wiring }: WhatIfClusterInput,
+  { cluster, wiring }: WhatIfSituation,
   { kind, name, node }: AuditCaseResult['parts'][number],
 ): string[] {
   if (kind === 'trunk')
@@ -269,7 +269,7 @@ function needsArbiter({ nodes, quorum }: Cluster): boolean {
  * healthy nodes.
  */
 function heartbeatFindings(
-  { cluster, deviations }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfSituation,
   singles: readonly AuditCaseResult[],
 ): AuditFinding[] {
   const hasLine = cluster.nodes.every(({ serial }) => serial);

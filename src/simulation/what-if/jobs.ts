@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case.js';
 
 export interface AuditRunOptions {
@@ -13,7 +13,7 @@ export interface AuditRunOptions {
 
 interface WorkerTask {
   place: number;
-  situation: WhatIfClusterInput;
+  situation: WhatIfSituation;
   order: AuditCase;
 }
 
@@ -26,7 +26,7 @@ const JOB = 'baton-audit-job';
 
 /** Simulates all cases and returns their results in the same order. */
 export async function runAuditCases(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   orders: readonly AuditCase[],
   options: AuditRunOptions,
 ): Promise<AuditCaseResult[]> {

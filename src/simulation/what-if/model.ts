@@ -14,7 +14,7 @@ import type { Ms } from '../../core/input.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { fenceAgentEffectOnAddresses } from '../../core/membership/fencing/fence-agent.js';
 import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
 import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
@@ -37,7 +37,7 @@ export interface SimulationModel {
 const FENCE_TAKES_MS: Ms = 1000;
 const ARBITER = 'arbiter';
 
-export function buildSimulationModel(situation: WhatIfClusterInput): SimulationModel {
+export function buildSimulationModel(situation: WhatIfSituation): SimulationModel {
   const { cluster, wiring, file } = situation;
   const assumed = [...wiring.assumed];
   const programmed = packagesWithPrograms(cluster).map(({ name }) => name);
@@ -115,13 +115,13 @@ function withoutKey({ key: _, ...file }: Record<string, unknown>): Record<string
 }
 
 /** Returns the nodes with the current coordinator first, because the node that starts first is usually elected. */
-function nodeStartOrder({ cluster, deviations }: WhatIfClusterInput): string[] {
+function nodeStartOrder({ cluster, deviations }: WhatIfSituation): string[] {
   const names = cluster.nodes.map(({ name }) => name);
   const first = names.filter((name) => name === deviations.coordinator);
   return [...first, ...names.filter((name) => !first.includes(name))];
 }
 
-function nicsOf({ wiring }: WhatIfClusterInput, node: string): Record<string, string> {
+function nicsOf({ wiring }: WhatIfSituation, node: string): Record<string, string> {
   const bridges = wiring.segments.flatMap((segment) => segment.bridges);
   return Object.fromEntries(
     bridges.flatMap(({ bridge, nics }) =>
@@ -193,7 +193,7 @@ function freeAddress(cluster: Cluster, segment: NetworkSegment, family: 4 | 6, u
  * as etcd, because both are the same compare-and-swap register. A disk arbiter needs no host.
  */
 function withArbiter(
-  { cluster, wiring, file }: WhatIfClusterInput,
+  { cluster, wiring, file }: WhatIfSituation,
   used: Set<string>,
   targets: Record<string, string>,
   clients: Topology['clients'],
@@ -258,7 +258,7 @@ function isOnLink(prefix: IpPrefix, address: string): boolean {
 
 /** Models each fence agent as a device that cuts what the configuration specifies, or the power by default. */
 function withFences(
-  { cluster, file }: WhatIfClusterInput,
+  { cluster, file }: WhatIfSituation,
   assumed: string[],
 ): { fenceAgents?: FileOfFence[]; fences: Topology['fences'] } {
   if (cluster.fenceAgents.length === 0) return { fences: {} };

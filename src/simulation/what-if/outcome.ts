@@ -5,7 +5,7 @@ import type { ScenarioReport } from '../report.js';
 import { sumUpDowntime, totalLength } from '../downtime/downtime.js';
 import type { Interruption } from '../downtime/interruptions.js';
 import { translatedAddresses } from './routing.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 
 export interface Outage {
   /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
@@ -56,7 +56,7 @@ const PORT_DOWN_MS: Ms = 3000;
 
 /** With `skipsDeadServices`, a package whose service had failed before the faults is judged by its addresses alone. */
 export function computeOutcome(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   { report, fromMs }: { report: ScenarioReport; fromMs: Ms },
   { skipsDeadServices = false } = {},
 ): SimulationOutcome {

@@ -11,7 +11,7 @@ import { isQualityAlarm } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import { computeOutcome, type Outage, type SimulationOutcome } from './outcome.js';
 import { simulateFaults, type SimulationResult } from './simulation-run.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 
 /** The range of an outage's length across all simulation runs. */
 export interface OutageRange {
@@ -72,7 +72,7 @@ export interface PredictOptions {
  * if the simulator fails.
  */
 export async function predictFaultImpact(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   faults: readonly TimedFault[],
   options: PredictOptions,
 ): Promise<FaultImpactPrediction> {

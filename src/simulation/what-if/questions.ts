@@ -10,7 +10,7 @@ import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { maxHealthCheckDetectionMs, reproduceClusterState } from './reproduce-state.js';
 import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { toLabFaults } from './user-faults.js';
 
 /** A package with a virtual IP and several nodes, and how its checks behave. Checks are numbered from 1. */
@@ -60,7 +60,7 @@ const VOTERS_CHANGE_MS: Ms = 4000;
  * simulation, and leaves the results that are complete.
  */
 export async function askQuestions(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   packages: readonly QuestionedPackage[],
   results: Map<string, PackageResults>,
   onProgress: () => void,
@@ -139,13 +139,13 @@ async function killServices(trial: Trial): Promise<Map<QuestionedPackage, DeadSe
 
 /** A simulated cluster in which the services behave as the questioned packages describe. */
 class Trial {
-  readonly situation: WhatIfClusterInput;
+  readonly situation: WhatIfSituation;
   readonly lab: SimulatorLab;
   readonly #packages: readonly QuestionedPackage[];
   /** The checks that fail for good, each as `PACKAGE NODE NUMBER`. */
   readonly #failed = new Set<string>();
 
-  constructor(situation: WhatIfClusterInput, packages: readonly QuestionedPackage[], lab: SimulatorLab) {
+  constructor(situation: WhatIfSituation, packages: readonly QuestionedPackage[], lab: SimulatorLab) {
     this.situation = situation;
     this.#packages = packages;
     this.lab = lab;

@@ -11,7 +11,7 @@ import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
-import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
+import type { FailingCheck, WhatIfSituation, DeviationsFromHealthyCluster } from './situation.js';
 import { presentPortFaults } from './bonds.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 
@@ -25,7 +25,7 @@ const SILENCING = ['stop', 'power-off'];
 /** Reproduces the situation in the lab, and returns a description of everything that could not be reproduced. */
 export async function reproduceClusterState(
   lab: ScenarioTestEnvironment,
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
 ): Promise<string[]> {
   const { cluster, deviations } = situation;
   const nodes = cluster.nodes.map(({ name }) => name);
@@ -68,7 +68,7 @@ function isFullyHealthy(deviations: DeviationsFromHealthyCluster): boolean {
 /** Runs the operator commands in the least disruptive order, while the cluster is still healthy. */
 async function replayOperatorCommands(
   lab: ScenarioTestEnvironment,
-  { cluster, deviations }: WhatIfClusterInput,
+  { cluster, deviations }: WhatIfSituation,
 ): Promise<string[]> {
   const [firstNode] = cluster.nodes.map(({ name }) => name);
   const wrong: string[] = [];
@@ -105,7 +105,7 @@ function isDown({ nics }: DeviationsFromHealthyCluster, node: string, nic: strin
  * Returns the faults to inject in order, with simultaneous faults in one group. The arbiter fails last, because a node
  * that still serves must have had its vote.
  */
-export function faultsToReproduce({ deviations, wiring, bondPorts = [] }: WhatIfClusterInput): string[][] {
+export function faultsToReproduce({ deviations, wiring, bondPorts = [] }: WhatIfSituation): string[][] {
   const silent = [...deviations.lost, ...deviations.left];
   const nics = Object.entries(deviations.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
   const nicFaults = nics.map(([nic, reason]) => faultForNicReason(nic, reason));
@@ -127,7 +127,7 @@ export function failingCheckFault({ node, package: name, nth }: FailingCheck): s
 }
 
 /** A replica fails its leader check, and a weighted check may never have passed, although the service works. */
-export function harmlessFaultsOf({ deviations }: WhatIfClusterInput): Fault[] {
+export function harmlessFaultsOf({ deviations }: WhatIfSituation): Fault[] {
   return deviations.failingChecks
     .filter(({ kind, isUnverified }) => kind === 'leader' || isUnverified)
     .map((check) => parseFault(failingCheckFault(check)));
@@ -204,7 +204,7 @@ function statusFingerprint({ nics, nets, peers, membership, packages, gate }: No
 
 async function differences(
   lab: ScenarioTestEnvironment,
-  { deviations }: WhatIfClusterInput,
+  { deviations }: WhatIfSituation,
   living: readonly string[],
 ): Promise<string[]> {
   const status = living[0] === undefined ? null : await lab.status(living[0]);

@@ -69,7 +69,7 @@ export interface DeviationsFromHealthyCluster {
   failedTests?: Record<string, ReadinessTest[]>;
 }
 
-export interface WhatIfClusterInput {
+export interface WhatIfSituation {
   /** The source of the state: `live` for the status of the daemon on `node`, or `file` for the configuration alone. */
   from: 'live' | 'file';
   node: string | null;
@@ -109,7 +109,7 @@ const HEALTHY_CONDITION: DeviationsFromHealthyCluster = {
  * Builds the input of a what-if analysis from a configuration file alone. Throws a `ClusterFileError` if the file is
  * invalid or uses features that this version lacks.
  */
-export function whatIfInputFromConfig(text: string, path: string): WhatIfClusterInput {
+export function whatIfInputFromConfig(text: string, path: string): WhatIfSituation {
   const { cluster } = parseClusterFile(text, path);
 
   return {
@@ -136,7 +136,7 @@ function assumedReplicas({ name, nodes, checks = [] }: Package): FailingCheck[] 
  * Builds the input of a what-if analysis from a daemon's status. `text` is the configuration file that the daemon runs.
  * Throws a `ClusterFileError` if it is invalid.
  */
-export function whatIfInputFromStatus(text: string, path: string, status: NodeStatus): WhatIfClusterInput {
+export function whatIfInputFromStatus(text: string, path: string, status: NodeStatus): WhatIfSituation {
   const configured = whatIfInputFromConfig(text, path);
   const bondPorts = modelBondPorts(status);
   const hearing = status.nets.flatMap((net) => net.hearing);

@@ -16,7 +16,7 @@ import {
 import { FaultError } from './fault-error.js';
 import { buildSimulationModel, simulatedFenceDeviceName } from './model.js';
 import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
-import type { WhatIfClusterInput } from './situation.js';
+import type { WhatIfSituation } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
 import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
 import { interfacesOf } from '../../../drivers/scenario/implied-vlans.js';
@@ -32,11 +32,7 @@ export interface TimedFault {
 }
 
 /** Returns the components that can fail, grouped by kind. Kinds without components are left out. */
-export function listFailableComponents({
-  cluster,
-  wiring,
-  bondPorts = [],
-}: WhatIfClusterInput): Record<string, string[]> {
+export function listFailableComponents({ cluster, wiring, bondPorts = [] }: WhatIfSituation): Record<string, string[]> {
   const nics = cluster.nodes.flatMap(({ name, nets }) =>
     nets.flatMap(({ primary, standby }) => [primary, ...standby]).map((nic) => `${name}.${nic}`),
   );
@@ -61,7 +57,7 @@ export function listFailableComponents({
   return Object.fromEntries(Object.entries(all).filter(([, names]) => names.length > 0));
 }
 
-export function arbiterKind({ quorum }: WhatIfClusterInput['cluster']): 'tie-breaker' | 'etcd' | 'disk' | null {
+export function arbiterKind({ quorum }: WhatIfSituation['cluster']): 'tie-breaker' | 'etcd' | 'disk' | null {
   const kind = typeof quorum === 'object' ? (quorum.arbiter?.kind ?? null) : null;
   return kind === 'baton' ? 'tie-breaker' : kind;
 }
@@ -70,7 +66,7 @@ const EXAMPLES =
   'power-off NODE, kill NODE, freeze NODE, cut NODE.INTERFACE, drop both NODE.INTERFACE, switch-off SWITCH, switch-mute SWITCH';
 
 /** Parses the fault and checks that it applies to this cluster. Throws a `FaultError` if it does not. */
-export function validateUserFault(situation: WhatIfClusterInput, text: string): Fault {
+export function validateUserFault(situation: WhatIfSituation, text: string): Fault {
   const refuse = (why: string): never => {
     const known = Object.entries(listFailableComponents(situation)).map(
       ([kind, names]) => `  ${kind}: ${names.join(', ')}`,
@@ -97,7 +93,7 @@ const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
   ...(['ban-client', 'syn-flood', 'limit-pings', 'use-port', 'mute-port', 'forward-port'] as const),
 ];
 
-function findFaultProblem(situation: WhatIfClusterInput, fault: Fault, text: string): string | null {
+function findFaultProblem(situation: WhatIfSituation, fault: Fault, text: string): string | null {
   const { cluster, wiring } = situation;
   if (SCENARIO_ONLY_FAULTS.includes(fault.fault)) return `the fault ${fault.fault} is available only in scenario files`;
   const known = listFailableComponents(situation);
@@ -176,7 +172,7 @@ function namesPartOf(topology: Topology, fault: Fault): boolean {
 }
 
 /** Translates a user's fault to the faults to inject, which include its direct consequences. */
-export function toLabFaults(situation: WhatIfClusterInput, topology: Topology, text: string): string[] {
+export function toLabFaults(situation: WhatIfSituation, topology: Topology, text: string): string[] {
   const { cluster, wiring } = situation;
   const fault = parseFault(text);
   if (fault.fault === 'bgp-off') return [text, ...routingDaemonCheckFaults(cluster, fault.node)];

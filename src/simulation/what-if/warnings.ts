@@ -7,10 +7,10 @@ import { isRoutedNet } from '../../core/configured/routed.js';
 import { SHARED_SWITCH_FIX } from '../../core/reporting/shared-switch.js';
 import { physicalNicName } from './components.js';
 import { BGP_CHECK_ADVICE, packagesBlindToBgpSessions, packagesUsingProvider } from './routing.js';
-import type { FailingCheck, WhatIfClusterInput } from './situation.js';
+import type { FailingCheck, WhatIfSituation } from './situation.js';
 import type { AuditCaseResult } from './audit-case.js';
 
-export function collectAuditWarnings(situation: WhatIfClusterInput, singles: readonly AuditCaseResult[]): string[] {
+export function collectAuditWarnings(situation: WhatIfSituation, singles: readonly AuditCaseResult[]): string[] {
   const { cluster } = situation;
   return [
     ...downNow(situation),
@@ -34,7 +34,7 @@ export function collectAuditWarnings(situation: WhatIfClusterInput, singles: rea
   ];
 }
 
-function healthCheckWarnings({ cluster, deviations }: WhatIfClusterInput): string[] {
+function healthCheckWarnings({ cluster, deviations }: WhatIfSituation): string[] {
   return cluster.packages.flatMap(({ name, nodes, checks }) => {
     if (checks === undefined) return [];
     const failing = (kind: FailingCheck['kind']): string =>
@@ -55,7 +55,7 @@ function healthCheckWarnings({ cluster, deviations }: WhatIfClusterInput): strin
   });
 }
 
-function recentFailures({ cluster, deviations }: WhatIfClusterInput): string[] {
+function recentFailures({ cluster, deviations }: WhatIfSituation): string[] {
   return cluster.packages.flatMap(({ name, stopAfterMoves = Infinity }) => {
     const banned = deviations.bans.flatMap((it) => (it.package === name ? [it.node] : [])).join(', ');
     const advice = `To clear this, run: baton package reset-failed ${name}`;
@@ -116,7 +116,7 @@ function findCycle(start: string, backupOf: ReadonlyMap<string, readonly string[
  * Warns about heartbeat networks that would fail together. A shared switch is not reported if the audit only assumed
  * it, because the wiring is unknown.
  */
-function sharedByHeartbeats({ cluster, wiring }: WhatIfClusterInput): string[] {
+function sharedByHeartbeats({ cluster, wiring }: WhatIfSituation): string[] {
   const carrying = cluster.nets.filter(({ heartbeat }) => heartbeat !== undefined).map(({ name }) => name);
   const switches = Object.entries(wiring.switches).flatMap(([name, { nets }]) => {
     const both = nets.filter((net) => carrying.includes(net));
@@ -192,7 +192,7 @@ function evenHalves({ nodes, packages, quorum }: Cluster): string[] {
 }
 
 /** Warns where a NIC failure moves a package off a healthy node because the node has no standby NIC. */
-function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCaseResult[]): string[] {
+function movesForNic({ cluster }: WhatIfSituation, singles: readonly AuditCaseResult[]): string[] {
   const nics = singles.flatMap(({ parts: [part], effects }) =>
     part!.kind === 'NIC' &&
     effects.some(
@@ -216,7 +216,7 @@ function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCas
 }
 
 /** Warns about components that are down now, because the rest of the audit assumes that they stay down. */
-function downNow({ deviations }: WhatIfClusterInput): string[] {
+function downNow({ deviations }: WhatIfSituation): string[] {
   const down = [
     ...[...deviations.lost, ...deviations.left].map((name) => `node ${name}`),
     ...Object.keys(deviations.nics),

@@ -5,7 +5,7 @@ import { parseRsyncChange } from '../../../src/companion/copy/rsync.js';
 import { CopySchedule } from '../../../src/companion/copy/schedule.js';
 import { selectTasks } from '../../../src/cli/copy-command.js';
 import { copyTasksForNode, labelOf, selectorOf } from '../../../src/companion/copy/task.js';
-import { localPackageOwnershipPeriod } from '../../../src/companion/copy/ownership.js';
+import { localTenure } from '../../../src/companion/copy/ownership.js';
 import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs.js';
 import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
@@ -115,7 +115,7 @@ test.each([
       membership: { leaseLeftMs },
       packages: [{ name: 'web', state, node, epoch: '2.7' }],
     };
-    expect(localPackageOwnershipPeriod(status as NodeStatus, 'web').tenure).toBe(tenure);
+    expect(localTenure(status as NodeStatus, 'web').tenure).toBe(tenure);
   },
 );
 

@@ -2,23 +2,23 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { wouldOverwriteTargetEdits } from '../../../src/companion/copy/delivery.js';
 import {
-  updateSourceReplicationState,
+  updateSourceMarker,
   whySourceFilesAreSuspect,
   MISSING_DIRECTORY_SUMMARY,
-  parseStoredReplicationState,
+  parseCopyMarker,
   compareReplicaWithSource,
   type DirectoryScan,
-  type StoredReplicationState,
+  type CopyMarker,
 } from '../../../src/companion/copy/marker.js';
 
 const sight = (fingerprint: string) => ({ fingerprint, mount: '/srv', files: 3 });
-const mark = (descent: StoredReplicationState['descent'], more = {}): StoredReplicationState => ({
+const mark = (descent: CopyMarker['descent'], more = {}): CopyMarker => ({
   version: 1,
   descent,
   ...sight('f'),
   ...more,
 });
-const look = (had: StoredReplicationState | null, more = {}): DirectoryScan => ({ mark: had, ...sight('f'), ...more });
+const look = (had: CopyMarker | null, more = {}): DirectoryScan => ({ mark: had, ...sight('f'), ...more });
 const open = (tenure: string, more = {}) => ({ open: { tenure, keeps: false, sight: sight('g'), ...more } });
 
 test.each([
@@ -80,10 +80,10 @@ test.each([
 
 test('a corrupt version marker of a copied directory is treated as absent, and a marker in a newer format causes an error', () => {
   const whole = JSON.stringify(mark({ a: 1 }));
-  expect(parseStoredReplicationState(whole)).toEqual(mark({ a: 1 }));
+  expect(parseCopyMarker(whole)).toEqual(mark({ a: 1 }));
   for (const text of ['', 'null', '7', whole.slice(0, -5), '{"version":1}', whole.replace('"a":1', '"a":"x"')])
-    expect(parseStoredReplicationState(text)).toBeNull();
-  expect(() => parseStoredReplicationState('{"version":2}')).toThrow('format version 2');
+    expect(parseCopyMarker(text)).toBeNull();
+  expect(() => parseCopyMarker('{"version":2}')).toThrow('format version 2');
 });
 
 test('in any sequence of writes, file copies and lost version markers, no copy overwrites a write that its source lacks', () => {
@@ -91,14 +91,14 @@ test('in any sequence of writes, file copies and lost version markers, no copy o
   const step = fc.tuple(fc.constantFrom('write', 'copy', 'copy', 'copy', 'copy', 'copy', 'forget'), node, node);
   let copies = 0;
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
-    const nodes = [0, 1, 2].map(() => ({ writes: [] as number[], mark: null as StoredReplicationState | null }));
+    const nodes = [0, 1, 2].map(() => ({ writes: [] as number[], mark: null as CopyMarker | null }));
     const lookAt = (it: (typeof nodes)[number]): DirectoryScan => ({ mark: it.mark, ...sight(`f${it.writes.join()}`) });
     for (const [i, [action, from, to]] of steps.entries()) {
       const [here, there] = [nodes[from]!, nodes[to]!];
       if (action === 'write') here.writes.push(i);
       if (action === 'forget') here.mark = null;
       if (action !== 'copy' || here === there) continue;
-      here.mark = updateSourceReplicationState(lookAt(here), `${from} 1.1`);
+      here.mark = updateSourceMarker(lookAt(here), `${from} 1.1`);
       const kind = there.writes.length === 0 ? 'new' : 'changed';
       const changes = here.writes.join() === there.writes.join() ? [] : [{ kind, name: 'x' } as const];
       if (wouldOverwriteTargetEdits(compareReplicaWithSource(lookAt(there), here.mark, `${from} 1.1`), changes))

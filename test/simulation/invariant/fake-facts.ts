@@ -3,7 +3,7 @@ import { parseRoute } from '../../../drivers/route-text.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type {
-  ClusterViewForInvariants,
+  ClusterFacts,
   ActualHostState,
   InvariantName,
   ActualNicState,
@@ -63,7 +63,7 @@ export class FakeHost implements ActualHostState {
   }
 }
 
-export class FakeFacts implements ClusterViewForInvariants {
+export class FakeFacts implements ClusterFacts {
   readonly cluster: Cluster;
   readonly nodes = ['alpha', 'beta'];
   readonly floating = ['10.77.0.100'];

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
-import { buildClusterView } from '../../kit/simulator.js';
+import { buildClusterFacts } from '../../kit/simulator.js';
 
 const TIMING = { poll: '1s', heartbeat: '120ms', nodeTimeout: '600ms', margin: '30ms' };
 const THREE = { nodes: 3 };
@@ -17,7 +17,7 @@ type Step = number | string;
 
 async function mustRecover(spec: StrategyClusterSpec, steps: Step[], survivors: string): Promise<boolean> {
   const { scenario, nodes } = buildClusterFromSpec('history', { ...spec, timing: TIMING });
-  const { lab, voterHistory } = await buildClusterView(scenario, { seed: 1 });
+  const { lab, voterHistory } = await buildClusterFacts(scenario, { seed: 1 });
   for (const name of nodes) await lab.startDaemon(name);
   for (const step of [1000, ...steps]) {
     if (typeof step === 'number') await lab.runUntil(lab.now() + step);

@@ -14,7 +14,7 @@ import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/findi
 import { listComponents } from '../../../src/simulation/what-if/components.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
-import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { runAuditCase } from '../../../src/simulation/what-if/audit-case.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { sampleSituation } from './sample.js';
@@ -56,7 +56,7 @@ async function compare(file: string, faults: readonly string[], waitMs = 3000) {
   return { real, warning: noHealthyStandbyWarnings(status.packages[0]!).join(), ...(await forecast(live, holder)) };
 }
 
-async function forecast(live: WhatIfClusterInput, holder: string) {
+async function forecast(live: WhatIfSituation, holder: string) {
   const faults = [`power-off ${holder}`];
   const prediction = await predictFaultImpact(live, [{ at: 0, fault: faults[0]! }], { rehearsals: 1 });
   const parts = listComponents(live).filter(({ kind, name }) => kind === 'node' && name === holder);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ScenarioReport } from '../../../src/simulation/report.js';
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
-import type { FailingCheck, WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import type { FailingCheck, WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 import type { FaultInterval, ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
@@ -15,12 +15,7 @@ const address = '10.77.0.100';
 type Holds = readonly { node: string; fromMs: number; toMs: number }[];
 
 /** Returns the package outcomes of a run that has no clients, and whose faults are injected at 1000 ms. */
-function outcomesOf(
-  situation: WhatIfClusterInput,
-  held: Holds,
-  faults: FaultInterval[] = [],
-  skipsDeadServices = false,
-) {
+function outcomesOf(situation: WhatIfSituation, held: Holds, faults: FaultInterval[] = [], skipsDeadServices = false) {
   const holds = held.map((hold) => ({ ...hold, address }));
   const lab = {
     name: 'simulator',

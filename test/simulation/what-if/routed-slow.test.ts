@@ -6,7 +6,7 @@ import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/findi
 import { buildSimulationModel } from '../../../src/simulation/what-if/model.js';
 import { reproduceClusterState } from '../../../src/simulation/what-if/reproduce-state.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
-import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { validateUserFault } from '../../../src/simulation/what-if/user-faults.js';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { sampleSituation } from './sample.js';
@@ -31,12 +31,12 @@ const ELASTIC_IP = ROUTED.replace(
   'providerAddresses: [{ address: 203.0.113.10, provider: aws-elastic-ip, ids: { alpha: eni-0a, beta: eni-0b } }]',
 );
 
-const kindsOf = (situation: WhatIfClusterInput): string[] => [
+const kindsOf = (situation: WhatIfSituation): string[] => [
   ...new Set(listComponents(situation).map(({ kind }) => kind)),
 ];
 
 /** Simulates the audit's case that begins with this fault. */
-async function audited(situation: WhatIfClusterInput, fault: string) {
+async function audited(situation: WhatIfSituation, fault: string) {
   const part = listComponents(situation).find(({ ways }) => ways.some(([first]) => first === fault))!;
   const result = await runAuditCase(situation, { parts: [part], faults: [fault] });
   expect([result.broken, ...result.trouble]).toEqual([undefined]);

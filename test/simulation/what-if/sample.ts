@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { TWO_NODE_CONFIG as PLAIN_NODES } from '../../config/two-nodes.js';
-import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import { whatIfInputFromConfig, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 
 const SWITCHES = 'switches: { left: [alpha.eth0, beta.eth0], right: [alpha.eth1, beta.eth1] }';
 
@@ -10,13 +10,13 @@ const SWITCHES = 'switches: { left: [alpha.eth0, beta.eth0], right: [alpha.eth1,
 export const TWO_SWITCH_CONFIG = PLAIN_NODES.replace('packages:', `${SWITCHES}\npackages:`);
 
 /** Builds a cluster situation from a configuration. Each of `changes` is a pair of the text to find and its replacement. */
-export function sampleSituation(text = TWO_SWITCH_CONFIG, ...changes: [string | RegExp, string][]): WhatIfClusterInput {
+export function sampleSituation(text = TWO_SWITCH_CONFIG, ...changes: [string | RegExp, string][]): WhatIfSituation {
   const changed = changes.reduce((before, [from, to]) => before.replace(from, to), text);
   return whatIfInputFromConfig(changed, 'cluster.yaml');
 }
 
 /** Builds a cluster situation from one of the manual's sample files. */
-export function situationFromSample(name: string): WhatIfClusterInput {
+export function situationFromSample(name: string): WhatIfSituation {
   const path = fileURLToPath(new URL(`../../../docs/samples/${name}.yaml`, import.meta.url));
   return whatIfInputFromConfig(readFileSync(path, 'utf8'), path);
 }

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
-import { whatIfInputFromStatus, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { FaultError, SimulationError } from '../../../src/simulation/what-if/fault-error.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 import { buildLab } from '../../kit/simulator.js';
 
-const ask = (at: WhatIfClusterInput, ...faults: string[]) =>
+const ask = (at: WhatIfSituation, ...faults: string[]) =>
   predictFaultImpact(
     at,
     faults.map((fault) => ({ at: 0, fault })),
@@ -20,7 +20,7 @@ async function liveSituation(
   existingFaults: readonly string[],
   commands: readonly string[][] = [],
   noRelays: string[] = [],
-): Promise<WhatIfClusterInput> {
+): Promise<WhatIfSituation> {
   const lab = await buildLab(buildWhatIfScenario({ ...sampleSituation(), noRelays }, []).scenario, { seed: 7 });
   for (const node of ['alpha', 'beta']) await lab.startDaemon(node);
   await lab.runUntil(lab.now() + 5000);

@@ -2,7 +2,7 @@
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { namedClusterScenarioSchema, withNamedCluster } from '../../../src/simulation/named-cluster.js';
 import { listComponents, listServiceComponents } from '../../../src/simulation/what-if/components.js';
-import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
+import { whatIfInputFromConfig, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { toLabFaults } from '../../../src/simulation/what-if/user-faults.js';
 
 interface SiteShape {
@@ -26,7 +26,7 @@ export const SITE_SHAPES = {
 export type SiteName = keyof typeof SITE_SHAPES;
 
 export interface Site {
-  input: WhatIfClusterInput;
+  input: WhatIfSituation;
   scenario: Scenario;
 }
 

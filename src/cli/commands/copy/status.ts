@@ -2,7 +2,7 @@ import { escapeControlCharacters } from '../../../config/reading/characters.js';
 import { parseCluster } from '../../../config/parse.js';
 import { readCopyResults, type StoredCopyResult } from '../../../companion/copy/results.js';
 import { copyTasksForNode, labelOf, type CopyTask } from '../../../companion/copy/task.js';
-import { localPackageOwnershipPeriod } from '../../../companion/copy/ownership.js';
+import { localTenure } from '../../../companion/copy/ownership.js';
 import type { NodeStatus } from '../../../core/status.js';
 import { BatonCommand, CommandFailure } from '../../command.js';
 import { copyScheduleText } from '../../output/copy-text.js';
@@ -56,7 +56,7 @@ export default class CopyStatus extends BatonCommand {
 function rowsForTask(task: CopyTask, status: NodeStatus): Row[] {
   const { path, include } = task.job;
   const job = { package: task.package, path, include, label: labelOf(task), schedule: copyScheduleText(task.job) };
-  const held = localPackageOwnershipPeriod(status, task.package);
+  const held = localTenure(status, task.package);
   if (held.tenure === null) return [{ ...job, text: held.why }];
   const results = readResults(task).filter(({ tenure }) => tenure === held.tenure);
   return task.targets.map(({ node: to }) => {

@@ -4,7 +4,7 @@ import { checkRunsOn } from '../../../core/health/checks/check.js';
 import { reservedNodeNameProblem } from '../../../config/rules/reserved-names.js';
 import { joinWithAnd } from '../../../render/text/words.js';
 import { askQuestions, type PackageResults } from '../../../simulation/what-if/questions.js';
-import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../../simulation/what-if/situation.js';
+import { whatIfInputFromConfig, type WhatIfSituation } from '../../../simulation/what-if/situation.js';
 import { describeChecks, type CheckBehavior } from './check-behavior.js';
 import { thisHost, type ImportHost } from './host.js';
 import { withCachedAnswers, type ImportedPackage, type KeepalivedImport } from './import.js';
@@ -113,7 +113,7 @@ function groupPackages(cluster: Cluster, imported: readonly ImportedPackage[], h
 
 /** Returns why nothing could be simulated, or null. */
 async function simulateGroups(
-  whole: WhatIfClusterInput,
+  whole: WhatIfSituation,
   groups: readonly Group[],
   results: Map<string, PackageResults>,
   onProgress: () => void,

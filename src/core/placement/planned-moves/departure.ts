@@ -18,7 +18,7 @@ export function beginGracefulNodeStop(context: PlacementStageContext): void {
   const { env, state, now, membership: membershipState } = context;
   if (state.leaving !== null) return;
   const names = env.cluster.packages.map(({ name }) => name);
-  const placements = membership.clusterState(membershipState)?.placements ?? {};
+  const placements = membership.storedClusterState(membershipState)?.placements ?? {};
   const packages = names.filter((name) => placements[name]?.node === env.self.name || env.jobs[name]?.held === true);
   state.leaving = { since: now, packages, mayGo: names.length === 0 };
   membership.markThisNodeAsStopping(membershipState, now);
@@ -52,7 +52,7 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
  */
 function isAwaitingHandover(context: PlacementStageContext, name: string): boolean {
   const { env, membership: membershipState, now } = context;
-  const document = membership.clusterState(membershipState);
+  const document = membership.storedClusterState(membershipState);
   const candidate = findPackage(env.cluster, name);
   if (document === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
     return false;
@@ -84,6 +84,6 @@ function isReleaseRecorded({ env, membership: membershipState, now }: PlacementS
   const isCoordinator = membership.knownCoordinator(membershipState) === env.self.name;
   const document = isCoordinator
     ? membership.changeableClusterState(env, membershipState, now)
-    : membership.clusterState(membershipState);
+    : membership.storedClusterState(membershipState);
   return document?.placements[name]?.isLetGo === true;
 }

@@ -7,7 +7,7 @@ import type { OperatorOverrides } from '../../membership/replication/cluster-sta
 import { placementReasons } from '../../membership/member.js';
 import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { isRunningOnNode } from '../requests/request-planning.js';
-import type { ClusterSnapshot, OperatorRequestTask, PackagesState } from '../state.js';
+import type { ClusterSnapshot, OperatorRequestTask, PlacementState } from '../state.js';
 import {
   failedPlannedMove,
   firstFailureWaitMs,
@@ -47,7 +47,7 @@ const undoesHalt = ({ request, failedMoves }: OperatorRequestTask): boolean =>
   request.ask === 'node-halt' && failedMoves !== undefined && !('force' in request && request.force);
 
 /** Puts a node back in service if the `node halt` in progress has cut clients off, so that its packages can return. */
-export function withFailedHaltsUndone({ tasks }: PackagesState, orders: OperatorOverrides): OperatorOverrides {
+export function withFailedHaltsUndone({ tasks }: PlacementState, orders: OperatorOverrides): OperatorOverrides {
   const undone = Object.values(tasks).flatMap((task) =>
     task.answer === null && undoesHalt(task) && 'node' in task.request ? task.request.node : [],
   );

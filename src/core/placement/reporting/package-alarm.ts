@@ -1,13 +1,13 @@
 /** Looks up the placement stage's alarms, from which the availability of a package is reported. No placement depends on them. */
 import type { AlarmName } from '../../reporting/cause.js';
 import type { Alarm } from '../../status.js';
-import type { PackagesState } from '../state.js';
+import type { PlacementState } from '../state.js';
 
 export function packageAlarmKey<Code extends AlarmName>(what: Code, name: string): `${Code} ${string}` {
   return `${what} ${name}`;
 }
 
-export function findPackageAlarm({ alarms }: PackagesState, what: AlarmName, name: string): Alarm | undefined {
+export function findPackageAlarm({ alarms }: PlacementState, what: AlarmName, name: string): Alarm | undefined {
   return alarms[packageAlarmKey(what, name)];
 }
 
@@ -16,7 +16,7 @@ export function findPackageAlarm({ alarms }: PackagesState, what: AlarmName, nam
  * the cluster learns of a move before it evaluates its alarms again.
  */
 export function findPackageAlarmOnNode(
-  state: PackagesState,
+  state: PlacementState,
   what: AlarmName,
   name: string,
   node: string | null | undefined,

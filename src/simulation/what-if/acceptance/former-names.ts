@@ -2,7 +2,7 @@
 import type { ClusterNode, Package } from '../../../config/cluster.js';
 import { ownAddresses } from '../../../config/draft.js';
 import { pingTargetsOf } from '../../../core/configured/routed.js';
-import type { WhatIfClusterInput } from '../situation.js';
+import type { WhatIfSituation } from '../situation.js';
 import { cardOf, nicsOnNets, pingTargetAddresses } from '../wiring.js';
 
 export type NameKind = 'node' | 'net' | 'nic' | 'card' | 'switch' | 'trunk' | 'target' | 'package';
@@ -45,11 +45,7 @@ function nicsOn(node: ClusterNode | undefined, net: string): string[] {
 }
 
 /** Pairs the interfaces of corresponding nodes by their network and role. */
-function pairNics(
-  { cluster }: WhatIfClusterInput,
-  before: WhatIfClusterInput,
-  formerName: FormerName,
-): [string, string][] {
+function pairNics({ cluster }: WhatIfSituation, before: WhatIfSituation, formerName: FormerName): [string, string][] {
   const pairs = new Map<string, string>();
   for (const node of cluster.nodes) {
     const formerNode = before.cluster.nodes.find(({ name }) => name === formerName('node', node.name));
@@ -63,8 +59,8 @@ function pairNics(
 
 /** Pairs the ping targets that corresponding nodes do not share, such as their gateways on a routed network. */
 function pairOwnTargets(
-  { cluster }: WhatIfClusterInput,
-  before: WhatIfClusterInput,
+  { cluster }: WhatIfSituation,
+  before: WhatIfSituation,
   formerName: FormerName,
 ): [string, string][] {
   return cluster.nodes.flatMap(({ name, nets }) => {
@@ -82,8 +78,8 @@ function pairOwnTargets(
 
 /** Pairs the switches that connect exactly the corresponding interfaces, whatever their names are. */
 function pairSwitchesByNics(
-  { wiring }: WhatIfClusterInput,
-  before: WhatIfClusterInput,
+  { wiring }: WhatIfSituation,
+  before: WhatIfSituation,
   formerName: FormerName,
 ): [string, string][] {
   return Object.entries(wiring.switches).flatMap(([name, { nics }]): [string, string][] => {
@@ -97,7 +93,7 @@ function pairSwitchesByNics(
 }
 
 /** Returns the name of the switch's uplink. Each of its cables begins at one of the switch's bridges. */
-function uplinkOf({ wiring }: WhatIfClusterInput, name: string): string | undefined {
+function uplinkOf({ wiring }: WhatIfSituation, name: string): string | undefined {
   const cables = wiring.segments.flatMap(({ bridges, hub }) =>
     bridges.flatMap((it) => (it.switch === name ? `${it.bridge}-${hub}` : [])),
   );
@@ -106,8 +102,8 @@ function uplinkOf({ wiring }: WhatIfClusterInput, name: string): string | undefi
 
 /** `active` names a package's active node and its former one, which then correspond to each other. */
 export function findFormerNames(
-  now: WhatIfClusterInput,
-  before: WhatIfClusterInput,
+  now: WhatIfSituation,
+  before: WhatIfSituation,
   active?: { node: string; former: string },
 ): FormerName {
   const [cluster, earlier] = [now.cluster, before.cluster];

@@ -2,17 +2,17 @@
 import type { Ms } from '../../../core/input.js';
 import { servicesLostIn, type AuditCaseResult } from '../audit-case.js';
 import type { CaseSimulator } from '../audit.js';
-import type { WhatIfClusterInput } from '../situation.js';
+import type { WhatIfSituation } from '../situation.js';
 
 const RUNS = 7;
 
 /** Holds the runs of each fault of one cluster. Each fault is identified by the result of its first run. */
 export class FaultSamples {
-  readonly #situation: WhatIfClusterInput;
+  readonly #situation: WhatIfSituation;
   readonly #simulate: CaseSimulator;
   readonly #repeats = new Map<AuditCaseResult, AuditCaseResult[]>();
 
-  constructor(situation: WhatIfClusterInput, simulate: CaseSimulator) {
+  constructor(situation: WhatIfSituation, simulate: CaseSimulator) {
     this.#situation = situation;
     this.#simulate = simulate;
   }

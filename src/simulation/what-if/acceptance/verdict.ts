@@ -10,7 +10,7 @@ import {
   type CaseSimulator,
 } from '../audit.js';
 import type { AuditFinding } from '../finding.js';
-import type { WhatIfClusterInput } from '../situation.js';
+import type { WhatIfSituation } from '../situation.js';
 import { compareAudits, type AuditComparison, type SampledAudit } from './comparison.js';
 import { downtimeIn, FaultSamples, subjectsOf } from './samples.js';
 import { describeChange, describeDowntime, describeUnjudged } from './wording.js';
@@ -18,7 +18,7 @@ import { describeChange, describeDowntime, describeUnjudged } from './wording.js
 export interface AcceptanceCriteria {
   maxDowntimeMs?: Ms;
   /** The earlier configuration to compare with. */
-  against?: { path: string; situation: WhatIfClusterInput };
+  against?: { path: string; situation: WhatIfSituation };
 }
 
 export interface AuditVerdict {
@@ -43,12 +43,12 @@ interface Failure {
 
 /** Runs the audit and judges it. Throws a `SimulationError` if any fault could not be simulated. */
 export async function runJudgedAudit(
-  situation: WhatIfClusterInput,
+  situation: WhatIfSituation,
   { maxDowntimeMs, against }: AcceptanceCriteria,
   options: AuditOptions,
   simulate: CaseSimulator = createCaseSimulator(options),
 ): Promise<JudgedAudit> {
-  const run = async (input: WhatIfClusterInput): Promise<SampledAudit> => ({
+  const run = async (input: WhatIfSituation): Promise<SampledAudit> => ({
     ...(await runCompleteAudit(input, options.double, simulate)),
     samples: new FaultSamples(input, simulate),
   });

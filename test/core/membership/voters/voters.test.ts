@@ -244,12 +244,12 @@ function shrinking(): MembershipBench {
 function keep(bench: MembershipBench, until: number, ...nodes: string[]): void {
   for (let t = bench.now + 50; t <= until; t += 50) {
     bench.wakeUntil(t);
-    for (const node of nodes) bench.receiveAnswer(node, t, member.clusterState(bench.state)!.version);
+    for (const node of nodes) bench.receiveAnswer(node, t, member.storedClusterState(bench.state)!.version);
   }
 }
 
 const votersOf = (bench: MembershipBench): { next: string | null; previous?: string | null } => {
-  const { next, previous } = member.clusterState(bench.state)!.voters;
+  const { next, previous } = member.storedClusterState(bench.state)!.voters;
   return { next: names(next), ...(previous && { previous: names(previous) }) };
 };
 
@@ -296,7 +296,8 @@ describe('V2, V3: timing and steps of a voter change', () => {
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
     for (let t = bench.now + 50; t <= now + 5000; t += 50) {
       bench.wakeUntil(t);
-      for (const node of ['beta', 'gamma']) bench.receiveAnswer(node, t, member.clusterState(bench.state)!.version);
+      for (const node of ['beta', 'gamma'])
+        bench.receiveAnswer(node, t, member.storedClusterState(bench.state)!.version);
       bench.receiveAnswer('delta', t, makeVersion(-1, 0));
     }
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
@@ -321,7 +322,7 @@ describe('V2, V3: timing and steps of a voter change', () => {
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma', previous: 'alpha delta gamma' });
     bench.receiveAnswer('delta', 1, makeVersion(2, 6));
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
-    expect(member.clusterState(bench.state)!.version).toEqual(makeVersion(2, 7));
+    expect(member.storedClusterState(bench.state)!.version).toEqual(makeVersion(2, 7));
     // From here on, only the new voters count.
     expect(member.changeableClusterState(bench.env, bench.state, bench.now)).toBeNull();
     bench.receiveAnswer('delta', 2, makeVersion(2, 7));
@@ -400,7 +401,7 @@ describe('switching from quorum: none to voters', () => {
     bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
     const order = { dryRun: false, unixMs: undefined };
     expect(member.forceStartCluster(bench.env, bench.state, bench.health, bench.now, order, [])).toBeNull();
-    const document = member.clusterState(bench.state)!;
+    const document = member.storedClusterState(bench.state)!;
     expect(document).toMatchObject({
       version: makeVersion(1004, 0),
       voters: { next: [voter('alpha'), voter('beta')] },
