@@ -17,13 +17,13 @@ import { parseArbiterRecord, serializeArbiterRecord, parseArbiterRecordTimestamp
 import { formatEtcdFailure, type EtcdFailure } from './etcd-errors.js';
 
 interface KeyValue {
-  stamp: ArbiterCompareAndSwapToken;
+  token: ArbiterCompareAndSwapToken;
   text: string;
 }
 
 /** The contents of the etcd key. `record` is null if baton did not write the value. */
 export interface EtcdKeyContents {
-  stamp: ArbiterCompareAndSwapToken;
+  token: ArbiterCompareAndSwapToken;
   record: ArbiterRecord | null;
   writtenAt: Date | null;
 }
@@ -70,7 +70,7 @@ export class EtcdArbiter {
     if (found === 'missing') return found;
     if (found === null) return { text: 'the server did not send a valid etcd response' };
     return {
-      stamp: found.stamp,
+      token: found.token,
       record: parseArbiterRecord(found.text),
       writtenAt: parseArbiterRecordTimestamp(found.text),
     };
@@ -106,7 +106,7 @@ export class EtcdArbiter {
     if (request.ask === 'create') return [{ ...same, target: 'VERSION', version: '0' }];
     const { created, modified } = request.expect;
     const last = this.#last;
-    const isLast = last?.stamp.created === created && last.stamp.modified === modified;
+    const isLast = last?.token.created === created && last.token.modified === modified;
     return [
       { ...same, target: 'CREATE', create_revision: created },
       { ...same, target: 'MOD', mod_revision: modified },
@@ -145,7 +145,7 @@ export class EtcdArbiter {
         `the etcd key ${fromBase64(this.#key)} contains a value that baton did not write: ${found.text.slice(0, 80)}`,
       );
     this.#last = found;
-    return { outcome, stamp: found.stamp, record };
+    return { outcome, stamp: found.token, record };
   }
 }
 
@@ -167,7 +167,7 @@ function parseRangeResponse(range: unknown): KeyValue | 'missing' | null {
   if (kv === null) return null;
   const { create_revision: created, mod_revision: modified, value = '' } = kv;
   if (!isRevision(created) || !isRevision(modified) || typeof value !== 'string') return null;
-  return { stamp: { created, modified }, text: fromBase64(value) };
+  return { token: { created, modified }, text: fromBase64(value) };
 }
 
 /** Checks for a valid etcd revision. JSON carries these 64-bit integers as decimal strings. */

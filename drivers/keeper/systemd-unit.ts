@@ -25,11 +25,11 @@ const SYSTEMD_WAIT_MIN_MS: Ms = 100;
 export function wrapSystemctlCommandInScript(
   { run, withinMs, awaitsStuck }: RunProgramAction,
   command: readonly string[],
-  start: ProgramRun | undefined,
+  trackedRun: ProgramRun | undefined,
   isService: boolean,
 ): readonly string[] {
   if (run.kind !== 'systemd' || run.does === 'force' || command.at(-2) !== '--') return command;
-  const isExclusive = start === undefined || start.exclusive !== undefined || awaitsStuck === true;
+  const isExclusive = trackedRun === undefined || trackedRun.exclusive !== undefined || awaitsStuck === true;
   const waitMs = Math.max(SYSTEMD_WAIT_MIN_MS, Math.min(SYSTEMD_WAIT_MAX_MS, (withinMs ?? Infinity) / 4));
   return [
     '/bin/sh',

@@ -17,18 +17,18 @@ import { hostCables } from './wiring.js';
 const STATE = 'state';
 
 export async function cloneNode(
-  wire: LabNetwork,
+  labNetwork: LabNetwork,
   scenario: Scenario,
   prefix: string,
   node: string,
   isolation: LabIsolation | undefined,
 ): Promise<UndoFault> {
   const name = `${node}copy`;
-  const namespace = wire.namespaceOf(name);
+  const namespace = labNetwork.namespaceOf(name);
   const [from, folder] = [node, name].map((one) => join(labDirectory(prefix), one)) as [string, string];
   await runIpBatch(undefined, [`netns add ${namespace}`]);
-  for (const [i, { nic, mac, port }] of hostCables(wire.wiring, node).entries()) {
-    const switchNamespace = wire.namespaceOf(port.switch);
+  for (const [i, { nic, mac, port }] of hostCables(labNetwork.wiring, node).entries()) {
+    const switchNamespace = labNetwork.namespaceOf(port.switch);
     const end = `${node.slice(0, 8)}c${i}`;
     const own = `name ${nic} netns ${namespace} address ${mac.replace(/^02:ba/, '02:bb')}`;
     await runIpBatch(undefined, [`link add ${own} type veth peer name ${end} netns ${switchNamespace}`]);

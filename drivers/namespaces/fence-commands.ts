@@ -29,7 +29,7 @@ export function withFenceCommandPaths(scenario: Scenario, prefix: string): Scena
   return { ...scenario, ...(substitute({ cluster, later, differs, files }) as Partial<Scenario>) };
 }
 
-export async function installFenceCommands(scenario: Scenario, wire: LabNetwork, prefix: string): Promise<void> {
+export async function installFenceCommands(scenario: Scenario, labNetwork: LabNetwork, prefix: string): Promise<void> {
   const { fences, nodes } = scenario.topology;
   if (Object.keys(fences).length === 0) return;
   const folder = labCommandDirectory(prefix);
@@ -38,7 +38,7 @@ export async function installFenceCommands(scenario: Scenario, wire: LabNetwork,
     if (plan.shuts === 'storage')
       throw new Error('a fence device that cuts storage is available only in the simulator');
     const path = join(folder, name);
-    await writeFile(path, script(path, wire, plan, Object.keys(nodes)));
+    await writeFile(path, script(path, labNetwork, plan, Object.keys(nodes)));
     await chmod(path, 0o755);
   }
 }
@@ -54,10 +54,10 @@ function faultFilePath(path: string): string {
   return `${path}.trouble`;
 }
 
-function script(path: string, wire: LabNetwork, plan: FencePlan, nodes: readonly string[]): string {
+function script(path: string, labNetwork: LabNetwork, plan: FencePlan, nodes: readonly string[]): string {
   const cases = nodes.flatMap((node) => [
-    `  'off ${node}') ${[...ports(wire, plan, node, 'down'), ...(plan.shuts === 'power' ? [kill(wire, node)] : [])].join('; ')};;`,
-    ...(plan.shuts === 'ports' ? [`  'on ${node}') ${ports(wire, plan, node, 'up').join('; ')};;`] : []),
+    `  'off ${node}') ${[...ports(labNetwork, plan, node, 'down'), ...(plan.shuts === 'power' ? [kill(labNetwork, node)] : [])].join('; ')};;`,
+    ...(plan.shuts === 'ports' ? [`  'on ${node}') ${ports(labNetwork, plan, node, 'up').join('; ')};;`] : []),
   ]);
   return `#!/bin/sh
 while [ $# -gt 2 ]; do shift; done
@@ -77,13 +77,13 @@ esac
 `;
 }
 
-function ports(wire: LabNetwork, { switches }: FencePlan, node: string, state: 'up' | 'down'): string[] {
-  const cables = hostCables(wire.wiring, node).filter(
+function ports(labNetwork: LabNetwork, { switches }: FencePlan, node: string, state: 'up' | 'down'): string[] {
+  const cables = hostCables(labNetwork.wiring, node).filter(
     ({ port }) => switches.length === 0 || switches.includes(port.switch),
   );
-  return cables.map(({ port }) => `ip -n ${wire.namespaceOf(port.switch)} link set ${port.name} ${state}`);
+  return cables.map(({ port }) => `ip -n ${labNetwork.namespaceOf(port.switch)} link set ${port.name} ${state}`);
 }
 
-function kill(wire: LabNetwork, node: string): string {
-  return `ip netns pids ${wire.namespaceOf(node)} | xargs -r kill -9`;
+function kill(labNetwork: LabNetwork, node: string): string {
+  return `ip netns pids ${labNetwork.namespaceOf(node)} | xargs -r kill -9`;
 }

@@ -12,18 +12,18 @@ const AT_MOST_S = 300;
 const ELEMENTS = 100_000;
 const TABLE = 'busy';
 
-function inBackground(wire: LabNetwork, name: string, script: string): BackgroundProcess {
-  const args = ['netns', 'exec', wire.namespaceOf(name), 'timeout', String(AT_MOST_S), 'sh', '-c', script];
+function inBackground(labNetwork: LabNetwork, name: string, script: string): BackgroundProcess {
+  const args = ['netns', 'exec', labNetwork.namespaceOf(name), 'timeout', String(AT_MOST_S), 'sh', '-c', script];
   const program = new BackgroundProcess('ip', args);
   const stop = (): void => void program.stop();
-  wire.signal.addEventListener('abort', stop);
-  void program.ended.then(() => wire.signal.removeEventListener('abort', stop));
+  labNetwork.signal.addEventListener('abort', stop);
+  void program.ended.then(() => labNetwork.signal.removeEventListener('abort', stop));
   return program;
 }
 
-export function keepCpuBusy(wire: LabNetwork, processes: number): UndoFault {
-  const [somewhere] = wire.wiring.switches;
-  const programs = Array.from({ length: processes }, () => inBackground(wire, somewhere!, 'while :; do :; done'));
+export function keepCpuBusy(labNetwork: LabNetwork, processes: number): UndoFault {
+  const [somewhere] = labNetwork.wiring.switches;
+  const programs = Array.from({ length: processes }, () => inBackground(labNetwork, somewhere!, 'while :; do :; done'));
   return async () => {
     await Promise.all(programs.map((program) => program.stop()));
   };
@@ -43,25 +43,25 @@ function firewall(): string {
 }
 
 /** Reloads a large nftables ruleset on the node in a loop. The ruleset file is written to `folder`. */
-export async function keepFirewallBusy(wire: LabNetwork, node: string, folder: string): Promise<UndoFault> {
+export async function keepFirewallBusy(labNetwork: LabNetwork, node: string, folder: string): Promise<UndoFault> {
   const file = join(folder, 'busy.nft');
   await writeFile(file, firewall());
-  const program = inBackground(wire, node, `while nft -f ${file}; do :; done`);
+  const program = inBackground(labNetwork, node, `while nft -f ${file}; do :; done`);
   return async () => {
     await program.stop();
-    await runUnchecked('ip', ['netns', 'exec', wire.namespaceOf(node), 'nft', 'delete', 'table', 'inet', TABLE]);
+    await runUnchecked('ip', ['netns', 'exec', labNetwork.namespaceOf(node), 'nft', 'delete', 'table', 'inet', TABLE]);
   };
 }
 
 /** Drops incoming UDP on the port, like a firewall that was set up without allowing heartbeats. */
-export async function blockUdpPort(wire: LabNetwork, node: string, port: number): Promise<UndoFault> {
+export async function blockUdpPort(labNetwork: LabNetwork, node: string, port: number): Promise<UndoFault> {
   const table = 'inet closed';
   const chain = ['chain input {', 'type filter hook input priority 0', `udp dport ${port} drop`, '}'];
-  await loadNftRules(wire.namespaceOf(node), [`table ${table} {`, ...chain, '}', ''].join('\n'));
-  return () => loadNftRules(wire.namespaceOf(node), `delete table ${table}\n`);
+  await loadNftRules(labNetwork.namespaceOf(node), [`table ${table} {`, ...chain, '}', ''].join('\n'));
+  return () => loadNftRules(labNetwork.namespaceOf(node), `delete table ${table}\n`);
 }
 
 /** Flushes the whole nftables ruleset, like the reload of a firewall that ignores other programs' tables. */
-export async function flushFirewall(wire: LabNetwork, node: string): Promise<void> {
-  await loadNftRules(wire.namespaceOf(node), 'flush ruleset\n');
+export async function flushFirewall(labNetwork: LabNetwork, node: string): Promise<void> {
+  await loadNftRules(labNetwork.namespaceOf(node), 'flush ruleset\n');
 }

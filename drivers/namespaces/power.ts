@@ -28,13 +28,13 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
  * Simulates a power loss. All processes are stopped at once, then the links lose carrier, and then the processes are
  * killed, so that none can report another's death.
  */
-export async function powerOffNode(wire: LabNetwork, node: string): Promise<void> {
-  const namespace = wire.namespaceOf(node);
+export async function powerOffNode(labNetwork: LabNetwork, node: string): Promise<void> {
+  const namespace = labNetwork.namespaceOf(node);
   const pids = await namespacePids(namespace);
   signalAll(pids, 'SIGSTOP');
   await setSwitchPorts(
-    wire,
-    hostCables(wire.wiring, node).map((cable) => cable.port),
+    labNetwork,
+    hostCables(labNetwork.wiring, node).map((cable) => cable.port),
     'down',
   );
   signalAll(pids, 'SIGKILL');
@@ -44,10 +44,10 @@ export async function powerOffNode(wire: LabNetwork, node: string): Promise<void
  * Simulates a boot by moving the NICs into a new namespace of the same name. The previous addresses, routes, neighbors,
  * rules and sysctls are replaced by the boot configuration. MACs, switch ports and port filters are preserved.
  */
-export async function bootNode(wire: LabNetwork, node: string, scenario: Scenario): Promise<void> {
-  const cables = hostCables(wire.wiring, node);
+export async function bootNode(labNetwork: LabNetwork, node: string, scenario: Scenario): Promise<void> {
+  const cables = hostCables(labNetwork.wiring, node);
   const nics = cables.map((cable) => cable.nic);
-  const namespace = wire.namespaceOf(node);
+  const namespace = labNetwork.namespaceOf(node);
   const between = `${namespace}${BETWEEN}`;
   await runIpBatch(undefined, [`netns add ${between}`]);
   await runIpBatch(
@@ -60,15 +60,15 @@ export async function bootNode(wire: LabNetwork, node: string, scenario: Scenari
     nics.map((nic) => `link set ${nic} netns ${namespace}`),
   );
   await runIpBatch(undefined, [`netns del ${between}`]);
-  await setUpNode(node, scenario, wire.namespaceOf);
+  await setUpNode(node, scenario, labNetwork.namespaceOf);
   await setSwitchPorts(
-    wire,
+    labNetwork,
     cables.map((cable) => cable.port),
     'up',
   );
   await waitForLinksUp(
     namespace,
-    cables.filter((cable) => countFaultsHoldingPortDown(wire, cable.port) > 0).map((cable) => cable.nic),
+    cables.filter((cable) => countFaultsHoldingPortDown(labNetwork, cable.port) > 0).map((cable) => cable.nic),
   );
 }
 

@@ -13,16 +13,16 @@ const PROCESS_APPEARS_MS = 1000;
 
 export class LabProgramObserver {
   readonly #folder: string;
-  readonly #wire: LabNetwork;
+  readonly #labNetwork: LabNetwork;
   readonly #intervals: ProgramInterval[] = [];
   /** Maps the process of each program that is up to its interval. */
   readonly #running = new Map<number, ProgramInterval>();
 
   /** Observes the program in `folder` until the lab ends. */
-  constructor(folder: string, wire: LabNetwork) {
+  constructor(folder: string, labNetwork: LabNetwork) {
     this.#folder = folder;
-    this.#wire = wire;
-    this.#observe().catch((error: Error) => wire.signal.aborted || wire.onFailure(error));
+    this.#labNetwork = labNetwork;
+    this.#observe().catch((error: Error) => labNetwork.signal.aborted || labNetwork.onFailure(error));
   }
 
   /** Returns the intervals, with times relative to `zero`. */
@@ -31,7 +31,7 @@ export class LabProgramObserver {
   }
 
   async #observe(): Promise<void> {
-    while (!this.#wire.signal.aborted) {
+    while (!this.#labNetwork.signal.aborted) {
       for (const file of await readdir(this.#folder)) if (file.endsWith(STARTED_SUFFIX)) await this.#adopt(file);
       for (const [pid, interval] of this.#running) {
         if (await isAlive(pid)) continue;
@@ -50,7 +50,7 @@ export class LabProgramObserver {
     const ageMs = Date.now() - (await stat(path)).mtimeMs;
     const fromMs = monotonicMs() - ageMs;
     // A node has no namespace for a moment while it boots.
-    const [pid] = await processesWith(this.#wire.namespaceOf(node), 'environ', `LAB_RUN=${run}`).catch(() => []);
+    const [pid] = await processesWith(this.#labNetwork.namespaceOf(node), 'environ', `LAB_RUN=${run}`).catch(() => []);
     if (pid === undefined && ageMs < PROCESS_APPEARS_MS) return;
     const program = (await readFile(path, 'utf8')).trim();
     await rm(path);

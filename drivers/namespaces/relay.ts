@@ -28,25 +28,25 @@ interface RelayedPort {
   from?: string;
 }
 
-function relayedPorts(wire: LabNetwork, fault: Disturbance): RelayedPort[] {
+function relayedPorts(labNetwork: LabNetwork, fault: Disturbance): RelayedPort[] {
   if ('trunk' in fault && fault.trunk !== undefined)
-    return trunkEnds(wire.wiring, fault.trunk).map((port) => ({ port }));
-  if (!fault.at) return nodeAndClientCables(wire).map(({ port }) => ({ port }));
-  const cable = cableAtNic(wire.wiring, fault.at);
+    return trunkEnds(labNetwork.wiring, fault.trunk).map((port) => ({ port }));
+  if (!fault.at) return nodeAndClientCables(labNetwork).map(({ port }) => ({ port }));
+  const cable = cableAtNic(labNetwork.wiring, fault.at);
   // Frames that this NIC sends leave the switch by the other ports.
-  const others = switchPorts(wire.wiring, cable.port.switch).filter((port) => port.name !== cable.port.name);
+  const others = switchPorts(labNetwork.wiring, cable.port.switch).filter((port) => port.name !== cable.port.name);
   return [{ port: cable.port }, ...others.map((port) => ({ port, from: cable.mac }))];
 }
 
-export async function injectRelayedFault(wire: LabNetwork, fault: Disturbance): Promise<UndoFault> {
+export async function injectRelayedFault(labNetwork: LabNetwork, fault: Disturbance): Promise<UndoFault> {
   const statement = fault.fault === 'duplicate' ? 'dup' : 'fwd';
   const lateMs = fault.fault === 'delay' ? `${fault.byMs}-${fault.byMs}` : fault.fault === 'reorder' ? LATE_MAX_MS : 0;
-  const relayed = relayedPorts(wire, fault);
+  const relayed = relayedPorts(labNetwork, fault);
   const id = relays++;
   const undo: UndoFault[] = [];
   for (const name of new Set(relayed.map(({ port }) => port.switch))) {
     const here = relayed.filter(({ port }) => port.switch === name);
-    const namespace = wire.namespaceOf(name);
+    const namespace = labNetwork.namespaceOf(name);
     const tapOf = (port: SwitchPort): string => `late${id}-${port.name}`;
     await runIpBatch(
       namespace,
@@ -77,14 +77,14 @@ export async function injectRelayedFault(wire: LabNetwork, fault: Disturbance): 
 }
 
 /** Starts recording baton's frames as they enter the switch. */
-export async function startFrameRecorder(wire: LabNetwork, name: string): Promise<NetworkProbeProcess> {
-  const namespace = wire.namespaceOf(name);
+export async function startFrameRecorder(labNetwork: LabNetwork, name: string): Promise<NetworkProbeProcess> {
+  const namespace = labNetwork.namespaceOf(name);
   await runIpBatch(namespace, [
     `link add name again type veth peer name againin`,
     `link set againin master ${SWITCH_BRIDGE_NAME} up`,
     `link set againin type bridge_slave learning off flood off mcast_flood off bcast_flood off`,
     `link set again up`,
   ]);
-  const args = switchPorts(wire.wiring, name).flatMap((port) => ['record', port.name]);
+  const args = switchPorts(labNetwork.wiring, name).flatMap((port) => ['record', port.name]);
   return NetworkProbeProcess.start(await compileProber(), namespace, name, [...args, 'replay', 'again']);
 }

@@ -172,18 +172,18 @@ export class EmulatedArbiterDisk {
  * to the disks, and then separates the nodes from each other.
  */
 export async function injectPartition(
-  wire: LabNetwork,
+  labNetwork: LabNetwork,
   disks: readonly EmulatedArbiterDisk[],
   fault: Extract<Fault, { fault: 'block' | 'split' }>,
 ): Promise<UndoFault[]> {
   const groups = fault.fault === 'split' ? fault.groups : [[fault.from], [fault.to]];
   const beside = groups.find((group) => group.includes(ARBITER));
   if (disks.length === 0 || beside === undefined)
-    return [await injectWireFault(wire, fault)].filter((undo) => undo !== null);
+    return [await injectWireFault(labNetwork, fault)].filter((undo) => undo !== null);
   const away = groups.filter((group) => group !== beside).flat();
   const undos = disks.flatMap((disk) => away.map((node) => disk.cutOff(node)));
   const parts = groups.map((group) => group.filter((name) => name !== ARBITER)).filter((group) => group.length > 0);
-  const rest = parts.length < 2 ? null : await injectWireFault(wire, { fault: 'split', groups: parts });
+  const rest = parts.length < 2 ? null : await injectWireFault(labNetwork, { fault: 'split', groups: parts });
   return rest === null ? undos : [...undos, rest];
 }
 

@@ -72,7 +72,7 @@ const HOOKS: Record<'in' | 'out' | 'both', readonly Hook[]> = { in: ['egress'], 
 let tables = 0;
 
 /** Installs one fault's filters, in one netdev table per switch. */
-async function filter(wire: LabNetwork, filters: readonly Filter[]): Promise<UndoFault> {
+async function filter(labNetwork: LabNetwork, filters: readonly Filter[]): Promise<UndoFault> {
   const table = `fault${tables++}`;
   const switches = [...new Set(filters.map((f) => f.port.switch))];
   for (const name of switches) {
@@ -84,10 +84,10 @@ async function filter(wire: LabNetwork, filters: readonly Filter[]): Promise<Und
             `chain ${f.port.name}_${hook} { type filter hook ${hook} device "${f.port.name}" priority 0; ${f.rule}; }`,
         ),
       );
-    await loadNftRules(wire.namespaceOf(name), `table netdev ${table} {\n${chains.join('\n')}\n}\n`);
+    await loadNftRules(labNetwork.namespaceOf(name), `table netdev ${table} {\n${chains.join('\n')}\n}\n`);
   }
   return async () => {
-    for (const name of switches) await loadNftRules(wire.namespaceOf(name), `delete table netdev ${table}\n`);
+    for (const name of switches) await loadNftRules(labNetwork.namespaceOf(name), `delete table netdev ${table}\n`);
   };
 }
 
@@ -104,11 +104,11 @@ function portKey(port: SwitchPort): string {
  * Updates the ports' fault counts and returns the ports whose state must change. Several faults may keep one port down,
  * so only the first and the last change it.
  */
-function portsToChange(wire: LabNetwork, ports: readonly SwitchPort[], state: 'up' | 'down'): SwitchPort[] {
+function portsToChange(labNetwork: LabNetwork, ports: readonly SwitchPort[], state: 'up' | 'down'): SwitchPort[] {
   return ports.filter((port) => {
-    const before = countFaultsHoldingPortDown(wire, port);
+    const before = countFaultsHoldingPortDown(labNetwork, port);
     const now = Math.max(0, before + (state === 'down' ? 1 : -1));
-    wire.held.set(portKey(port), now);
+    labNetwork.held.set(portKey(port), now);
     return before === 0 || now === 0;
   });
 }
@@ -118,29 +118,29 @@ function portsToChange(wire: LabNetwork, ports: readonly SwitchPort[], state: 'u
  * it down.
  */
 export async function setSwitchPorts(
-  wire: LabNetwork,
+  labNetwork: LabNetwork,
   all: readonly SwitchPort[],
   state: 'up' | 'down',
 ): Promise<void> {
-  const { wiring } = wire;
+  const { wiring } = labNetwork;
   const ends = all.flatMap((port) =>
     wiring.directCables.includes(port.switch) ? switchPorts(wiring, port.switch) : port,
   );
-  const ports = portsToChange(wire, ends, state);
+  const ports = portsToChange(labNetwork, ends, state);
   const switches = [...new Set(ports.map((port) => port.switch))];
   await Promise.all(
     switches.map((name) =>
       runIpBatch(
-        wire.namespaceOf(name),
+        labNetwork.namespaceOf(name),
         ports.filter((port) => port.switch === name).map((port) => `link set ${port.name} ${state}`),
       ),
     ),
   );
 }
 
-async function powerOff(wire: LabNetwork, ports: readonly SwitchPort[]): Promise<UndoFault> {
-  await setSwitchPorts(wire, ports, 'down');
-  return () => setSwitchPorts(wire, ports, 'up');
+async function powerOff(labNetwork: LabNetwork, ports: readonly SwitchPort[]): Promise<UndoFault> {
+  await setSwitchPorts(labNetwork, ports, 'down');
+  return () => setSwitchPorts(labNetwork, ports, 'up');
 }
 
 /** Returns the cables of all nodes and clients, but not the cables of the hosts that probe for address owners. */
@@ -152,25 +152,25 @@ export function nodeAndClientCables({ wiring }: LabNetwork): Cable[] {
  * Returns filters that keep all frames of the `from` hosts from reaching `to`. They match on the source MAC, which a
  * switch never changes.
  */
-function blockFramesTo(wire: LabNetwork, to: string, from: readonly string[]): Filter[] {
-  const macs = from.flatMap((owner) => hostCables(wire.wiring, owner).map((cable) => cable.mac));
+function blockFramesTo(labNetwork: LabNetwork, to: string, from: readonly string[]): Filter[] {
+  const macs = from.flatMap((owner) => hostCables(labNetwork.wiring, owner).map((cable) => cable.mac));
   if (macs.length === 0) return [];
   const rule = `ether saddr { ${macs.join(', ')} } drop`;
-  return hostCables(wire.wiring, to).map((cable) => ({ port: cable.port, hooks: ['egress'], rule }));
+  return hostCables(labNetwork.wiring, to).map((cable) => ({ port: cable.port, hooks: ['egress'], rule }));
 }
 
 /** Resolves the name `arbiter` to the client host that runs it. Other names are returned unchanged. */
-function resolveArbiterName(wire: LabNetwork, name: string): string {
+function resolveArbiterName(labNetwork: LabNetwork, name: string): string {
   if (name !== 'arbiter') return name;
-  if (wire.arbiter === undefined) throw new Error('the topology has no arbiter');
-  return wire.arbiter;
+  if (labNetwork.arbiter === undefined) throw new Error('the topology has no arbiter');
+  return labNetwork.arbiter;
 }
 
-function splitFilters(wire: LabNetwork, groups: readonly string[][]): Filter[] {
-  const sides = groups.map((group) => group.map((name) => resolveArbiterName(wire, name)));
+function splitFilters(labNetwork: LabNetwork, groups: readonly string[][]): Filter[] {
+  const sides = groups.map((group) => group.map((name) => resolveArbiterName(labNetwork, name)));
   return sides.flatMap((side) => {
     const others = sides.filter((other) => other !== side).flat();
-    return side.flatMap((name) => blockFramesTo(wire, name, others));
+    return side.flatMap((name) => blockFramesTo(labNetwork, name, others));
   });
 }
 
@@ -194,35 +194,35 @@ function farPortOfTrunk(wiring: CablingPlan, name: string): SwitchPort {
   return trunkEnds(wiring, name).find((port) => port.switch === splitTrunkNameIntoSwitches(name, wiring.switches)[1])!;
 }
 
-function lossFilters(wire: LabNetwork, fault: LossFault): Filter[] {
+function lossFilters(labNetwork: LabNetwork, fault: LossFault): Filter[] {
   const [rule, hooks] = [lossRule(fault), HOOKS[fault.direction ?? 'both']];
-  if (fault.at) return [{ port: cableAtNic(wire.wiring, fault.at).port, hooks, rule }];
-  if (fault.trunk !== undefined) return [{ port: farPortOfTrunk(wire.wiring, fault.trunk), hooks, rule }];
+  if (fault.at) return [{ port: cableAtNic(labNetwork.wiring, fault.at).port, hooks, rule }];
+  if (fault.trunk !== undefined) return [{ port: farPortOfTrunk(labNetwork.wiring, fault.trunk), hooks, rule }];
   return [
-    ...nodeAndClientCables(wire).map((cable) => ({ port: cable.port, hooks, rule })),
-    ...wire.wiring.trunks.map(({ ends: [port] }) => ({ port, hooks, rule })),
+    ...nodeAndClientCables(labNetwork).map((cable) => ({ port: cable.port, hooks, rule })),
+    ...labNetwork.wiring.trunks.map(({ ends: [port] }) => ({ port, hooks, rule })),
   ];
 }
 
-async function injectLoss(wire: LabNetwork, fault: LossFault): Promise<UndoFault | null> {
+async function injectLoss(labNetwork: LabNetwork, fault: LossFault): Promise<UndoFault | null> {
   const { forMs, everyMs } = fault;
-  const filters = lossFilters(wire, fault);
-  let endBurst = await filter(wire, filters);
+  const filters = lossFilters(labNetwork, fault);
+  let endBurst = await filter(labNetwork, filters);
   if (forMs === undefined) return endBurst;
   const healed = new AbortController();
-  const signal = AbortSignal.any([wire.signal, healed.signal]);
+  const signal = AbortSignal.any([labNetwork.signal, healed.signal]);
   const runBursts = async (): Promise<void> => {
     for (let begunAt = performance.now(); ;) {
       await until(begunAt + forMs, signal);
-      if (wire.signal.aborted) return;
+      if (labNetwork.signal.aborted) return;
       await endBurst();
       if (everyMs === undefined) return;
       await until((begunAt += everyMs), signal);
       if (signal.aborted) return;
-      endBurst = await filter(wire, filters);
+      endBurst = await filter(labNetwork, filters);
     }
   };
-  const finished = runBursts().catch(wire.onFailure);
+  const finished = runBursts().catch(labNetwork.onFailure);
   if (everyMs === undefined) return null;
   return () => {
     healed.abort();
@@ -245,75 +245,79 @@ function until(at: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Flaps a port with a fixed period, regardless of how long `ip` takes. */
-async function flap(wire: LabNetwork, fault: Extract<Fault, { fault: 'flap' }>, port: SwitchPort): Promise<void> {
+async function flap(labNetwork: LabNetwork, fault: Extract<Fault, { fault: 'flap' }>, port: SwitchPort): Promise<void> {
   let next = performance.now();
-  for (let i = 0; i < fault.times && !wire.signal.aborted; i++) {
-    await setSwitchPorts(wire, [port], 'down');
-    await until((next += fault.downMs), wire.signal);
-    if (wire.signal.aborted) return;
-    await setSwitchPorts(wire, [port], 'up');
-    await until((next += fault.upMs), wire.signal);
+  for (let i = 0; i < fault.times && !labNetwork.signal.aborted; i++) {
+    await setSwitchPorts(labNetwork, [port], 'down');
+    await until((next += fault.downMs), labNetwork.signal);
+    if (labNetwork.signal.aborted) return;
+    await setSwitchPorts(labNetwork, [port], 'up');
+    await until((next += fault.upMs), labNetwork.signal);
   }
 }
 
 /** Injects a network fault. Resolves to a function that undoes it, or to null if the fault ends by itself. */
-export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promise<UndoFault | null> {
-  const { wiring } = wire;
+export async function injectWireFault(labNetwork: LabNetwork, fault: WireFault): Promise<UndoFault | null> {
+  const { wiring } = labNetwork;
   switch (fault.fault) {
     case 'cut':
-      return powerOff(wire, [cableAtNic(wiring, fault.at).port]);
+      return powerOff(labNetwork, [cableAtNic(wiring, fault.at).port]);
     case 'drop':
-      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule: 'drop' }]);
+      return filter(labNetwork, [
+        { port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule: 'drop' },
+      ]);
     case 'bind-port': {
       const { port, mac } = cableAtNic(wiring, fault.at);
-      return filter(wire, [{ port, hooks: ['ingress'], rule: `ether saddr != ${mac} drop` }]);
+      return filter(labNetwork, [{ port, hooks: ['ingress'], rule: `ether saddr != ${mac} drop` }]);
     }
     case 'small-frames':
-      return filter(wire, [
+      return filter(labNetwork, [
         { port: cableAtNic(wiring, fault.at).port, hooks: BOTH, rule: `meta length > ${SMALL_FRAME_MAX_BYTES} drop` },
       ]);
     case 'drop-multicast': {
       const rule = 'ether daddr != ff:ff:ff:ff:ff:ff ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 drop';
-      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule }]);
+      return filter(labNetwork, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS[fault.direction], rule }]);
     }
     case 'bad-checksums': {
       const rule = 'meta l4proto { tcp, udp } drop';
-      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS.out, rule }]);
+      return filter(labNetwork, [{ port: cableAtNic(wiring, fault.at).port, hooks: HOOKS.out, rule }]);
     }
     case 'client-off': {
       const cable = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
-      return filter(wire, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);
+      return filter(labNetwork, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);
     }
     case 'limit-pings': {
       const { port } = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
       const limit = `limit rate over ${fault.perSecond}/second burst ${PING_BURST} packets drop`;
       const rule = `icmp type echo-request ${limit}; icmpv6 type echo-request ${limit}`;
-      return filter(wire, [{ port, hooks: ['egress'], rule }]);
+      return filter(labNetwork, [{ port, hooks: ['egress'], rule }]);
     }
     case 'loss':
-      return injectLoss(wire, fault);
+      return injectLoss(labNetwork, fault);
     case 'trunk': {
       const trunk = wiring.trunks.find((t) => t.name === fault.trunk);
       if (!trunk) throw new Error(`the topology has no trunk "${fault.trunk}"`);
-      return powerOff(wire, [trunk.ends[0]]);
+      return powerOff(labNetwork, [trunk.ends[0]]);
     }
     case 'switch-off':
-      return powerOff(wire, switchPorts(wiring, fault.switch));
+      return powerOff(labNetwork, switchPorts(wiring, fault.switch));
     case 'switch-mute':
       return filter(
-        wire,
+        labNetwork,
         switchPorts(wiring, fault.switch).map((port) => ({ port, hooks: ['ingress'], rule: 'drop' })),
       );
     case 'block':
       return filter(
-        wire,
-        blockFramesTo(wire, resolveArbiterName(wire, fault.to), [resolveArbiterName(wire, fault.from)]),
+        labNetwork,
+        blockFramesTo(labNetwork, resolveArbiterName(labNetwork, fault.to), [
+          resolveArbiterName(labNetwork, fault.from),
+        ]),
       );
     case 'split':
-      return filter(wire, splitFilters(wire, fault.groups));
+      return filter(labNetwork, splitFilters(labNetwork, fault.groups));
     case 'flap': {
       const { port } = cableAtNic(wiring, fault.at);
-      void flap(wire, fault, port).catch(wire.onFailure);
+      void flap(labNetwork, fault, port).catch(labNetwork.onFailure);
       return null;
     }
   }

@@ -496,8 +496,8 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   }
 
   ownershipIntervals(): OwnershipInterval[] {
-    const holds = this.#watcher?.holds() ?? [];
-    return holds.map((hold) => ({
+    const ownerships = this.#watcher?.holds() ?? [];
+    return ownerships.map((hold) => ({
       ...hold,
       fromMs: this.toScenarioTime(hold.fromMs),
       toMs: this.toScenarioTime(hold.toMs),

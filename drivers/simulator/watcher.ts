@@ -28,7 +28,7 @@ export class AddressOwnerWatcher {
   readonly #holders = new Map<string, Set<string>>();
   readonly #overlaps: SplitBrainInterval[] = [];
   /** The periods in which a host answered for an address, ordered by start. A period that is ongoing ends at Infinity. */
-  readonly #holds: OwnershipInterval[] = [];
+  readonly #ownerships: OwnershipInterval[] = [];
   /** Maps each address to its ongoing split brain, if it has one. */
   readonly #open = new Map<string, SplitBrainInterval>();
   #due = false;
@@ -81,7 +81,7 @@ export class AddressOwnerWatcher {
 
   holds(): OwnershipInterval[] {
     const now = this.#sim.clock.now;
-    return this.#holds.map((hold) => ({ ...hold, toMs: Math.min(hold.toMs, now) }));
+    return this.#ownerships.map((hold) => ({ ...hold, toMs: Math.min(hold.toMs, now) }));
   }
 
   overlaps(): SplitBrainInterval[] {
@@ -126,10 +126,11 @@ export class AddressOwnerWatcher {
 
   #recordOwners(address: string, nodes: string[]): void {
     const now = this.#sim.clock.now;
-    const under = this.#holds.filter((hold) => hold.address === address && hold.toMs === Infinity);
+    const under = this.#ownerships.filter((hold) => hold.address === address && hold.toMs === Infinity);
     for (const hold of under) if (!nodes.includes(hold.node)) hold.toMs = now;
     for (const node of nodes)
-      if (!under.some((hold) => hold.node === node)) this.#holds.push({ address, node, fromMs: now, toMs: Infinity });
+      if (!under.some((hold) => hold.node === node))
+        this.#ownerships.push({ address, node, fromMs: now, toMs: Infinity });
     const open = this.#open.get(address);
     if (open) {
       this.#open.delete(address);

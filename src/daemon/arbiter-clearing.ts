@@ -85,7 +85,7 @@ async function clearEtcd(
   const place = `the etcd key /baton/${cluster}/voter`;
   const contents = requireAnswer(await etcd.inspect(ANSWERS_WITHIN_MS));
   if (contents === 'missing') return { found: [], did: 'nothing' };
-  const { record, writtenAt, stamp } = contents;
+  const { record, writtenAt, token } = contents;
   const nodes = nodesOf(record);
   const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
   if (!force) {
@@ -101,7 +101,7 @@ async function clearEtcd(
     assertNotWrittenRecently(of, 'the key', writtenAt);
   }
   if (dryRun) return { found, did: 'nothing' };
-  if (requireAnswer(await etcd.remove(stamp, ANSWERS_WITHIN_MS)) === 'written')
+  if (requireAnswer(await etcd.remove(token, ANSWERS_WITHIN_MS)) === 'written')
     throw new ArbiterNotClearedError(
       `${place} was written to just now, so a cluster with that name is running; stop batond on all its nodes first`,
     );

@@ -18,8 +18,8 @@ export interface DemoStep {
    * periods in `holds`.
    */
   probes: Pick<ClientProbeReport, 'address' | 'gaps'>[];
-  holds: OwnershipInterval[];
-  setting: ScenarioLayout;
+  ownerships: OwnershipInterval[];
+  layout: ScenarioLayout;
 }
 
 export interface NarrationSentence {
@@ -58,7 +58,7 @@ export function describeActions(step: DemoStep): NarrationSentence[] {
     .filter(({ text }, i, all) => all.findIndex((other) => other.text === text) === i);
 }
 
-function interfaceSentence(entry: Entry, { setting }: DemoStep): string | undefined {
+function interfaceSentence(entry: Entry, { layout }: DemoStep): string | undefined {
   const { event, node, nic, from, to, cause } = entry;
   if (event === 'nic-health' && to?.startsWith('down'))
     return `${node} detected that ${nic} is down (${cause === 'carrier' ? 'no carrier' : cause}).`;
@@ -70,8 +70,8 @@ function interfaceSentence(entry: Entry, { setting }: DemoStep): string | undefi
     const addresses = (entry.evidence?.['addresses'] ?? []) as string[];
     return `${node} moved its own addresses (${addresses.join(', ')}) from ${from} to ${to}.`;
   }
-  const name = event === 'announced' && cause === 'local-switch' ? findPackageForEvent(setting, entry) : undefined;
-  return name === undefined ? undefined : `${node} moved ${packageLabel(setting, name)} to ${nic}.`;
+  const name = event === 'announced' && cause === 'local-switch' ? findPackageForEvent(layout, entry) : undefined;
+  return name === undefined ? undefined : `${node} moved ${packageLabel(layout, name)} to ${nic}.`;
 }
 
 function clusterSentence(entry: Entry, { lines }: DemoStep): string | undefined {
@@ -103,10 +103,10 @@ function relaySentence({ event, node, peer, package: name, cause, evidence = {} 
   return cause === 'drain-timeout' ? `The drain time was over, so ${node} reset its ${connections}.` : undefined;
 }
 
-function packageSentence(entry: Entry, { lines, setting }: DemoStep): string | undefined {
+function packageSentence(entry: Entry, { lines, layout }: DemoStep): string | undefined {
   const { event, node, to, package: name } = entry;
   if (event !== 'package' || name === undefined) return undefined;
-  const label = packageLabel(setting, name);
+  const label = packageLabel(layout, name);
   if (to === 'halted') return `${node} released ${label}.`;
   if (to !== 'running') return undefined;
   if (entry.from === 'suspended') return `${node} resumed ${label}.`;
@@ -120,12 +120,12 @@ function packageSentence(entry: Entry, { lines, setting }: DemoStep): string | u
  * Describes how a frozen node stopped answering when its lease expired. A frozen daemon logs nothing, so that time is
  * taken from the node's last answer on the network.
  */
-function describeSelfFencing({ lines, holds, setting, fromMs, toMs }: DemoStep): NarrationSentence[] {
+function describeSelfFencing({ lines, ownerships, layout, fromMs, toMs }: DemoStep): NarrationSentence[] {
   const faults = lines.filter(({ what }) => what === 'fault').map(({ text }) => parseFault(text));
   const frozen = faults.flatMap((fault) => (fault.fault === 'freeze' ? [fault.node] : []));
   return frozen.flatMap((node) =>
-    setting.packages.flatMap(({ name, addresses }) => {
-      const own = holds.filter((hold) => hold.node === node && addresses.includes(hold.address));
+    layout.packages.flatMap(({ name, addresses }) => {
+      const own = ownerships.filter((hold) => hold.node === node && addresses.includes(hold.address));
       const at = Math.max(...own.map((hold) => hold.toMs));
       if (at < fromMs || at > toMs - STILL_ANSWERING_MS) return [];
       return [{ at, text: `${node}'s lease ran out, so its kernel stopped answering for ${name}.` }];
@@ -141,8 +141,8 @@ export function outageBetween({ gaps }: Pick<ClientProbeReport, 'gaps'>, fromMs:
 }
 
 /** Describes what the client saw, with one sentence for each package that was interrupted. */
-export function describeClientOutages({ lines, probes, setting, fromMs }: DemoStep): string[] {
-  const sentences = setting.packages.flatMap(({ name, addresses }) => {
+export function describeClientOutages({ lines, probes, layout, fromMs }: DemoStep): string[] {
+  const sentences = layout.packages.flatMap(({ name, addresses }) => {
     const outages = probes
       .filter(({ address }) => addresses.includes(address))
       // An outage that is still in progress ends at the time of the measurement, just after the step.

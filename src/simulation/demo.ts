@@ -19,7 +19,7 @@ export interface DemoStartInfo {
    * used, or if the simulator was requested.
    */
   fallbackReason?: string;
-  setting: ScenarioLayout;
+  layout: ScenarioLayout;
 }
 
 export interface DemoOptions {
@@ -35,17 +35,17 @@ export interface DemoOptions {
 
 export async function runDemo(options: DemoOptions): Promise<ScenarioReport> {
   const scenario = loadScenario('demo');
-  const setting = describeScenarioLayout(scenario);
+  const layout = describeScenarioLayout(scenario);
   const kernel = options.simulator === true ? undefined : await openScenarioBackend('kernel', scenario);
   const lab = typeof kernel === 'object' ? kernel : await openScenarioBackend('simulator');
   if (typeof lab === 'string') throw new Error(lab);
-  options.onStart({ lab: lab.name, setting, ...(typeof kernel === 'string' && { fallbackReason: kernel }) });
+  options.onStart({ lab: lab.name, layout, ...(typeof kernel === 'string' && { fallbackReason: kernel }) });
 
   let fromMs: Ms | null = null;
   let lines: TimelineLine[] = [];
-  const endStep = (toMs: Ms, probes: DemoStep['probes'], holds: DemoStep['holds']): void => {
+  const endStep = (toMs: Ms, probes: DemoStep['probes'], ownerships: DemoStep['ownerships']): void => {
     if (fromMs === null) return;
-    options.onStep({ fromMs, toMs, lines: lines.sort((a, b) => a.at - b.at), probes, holds, setting });
+    options.onStep({ fromMs, toMs, lines: lines.sort((a, b) => a.at - b.at), probes, ownerships, layout });
     lines = [];
   };
   const report = await runScenario(scenario, lab, {

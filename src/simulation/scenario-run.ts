@@ -149,7 +149,7 @@ class ScenarioRun {
   #twoHolders: ScenarioReport['twoHolders'] = null;
   #acts: ScenarioReport['acts'] = [];
   readonly #judged: ExpectationResult[] = [];
-  #holds: OwnershipInterval[] = [];
+  #ownerships: OwnershipInterval[] = [];
   #endedAt: Ms = 0;
   /** The view of the simulation for the invariant checkers. It is null in the kernel lab. */
   #scene: SimulatedClusterFacts | null = null;
@@ -275,7 +275,7 @@ class ScenarioRun {
     }
     this.#connections = this.#lab.connections();
     this.#holders = currentPackageOwners(this.#lab, this.#scenario);
-    this.#holds = this.#lab.ownershipIntervals();
+    this.#ownerships = this.#lab.ownershipIntervals();
     if (floatingAddresses(this.#scenario).length > 0) {
       const overlaps = this.#lab.overlaps();
       const totalMs = overlaps.reduce((sum, overlap) => sum + overlap.toMs - overlap.fromMs, 0);
@@ -330,7 +330,7 @@ class ScenarioRun {
       setting: describeScenarioLayout(this.#scenario),
       before: this.#scenario.before,
       ...(this.#scenario.resolvedFaults && { resolvedFaults: this.#scenario.resolvedFaults }),
-      holds: this.#holds,
+      holds: this.#ownerships,
       endedAt: this.#endedAt,
       tookMs,
     };

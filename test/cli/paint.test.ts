@@ -26,8 +26,8 @@ test("terminal output keeps baton's own colors, and escapes other colors, contro
 });
 
 test('the owner and reason of a lock do not add lines to an answer', () => {
-  const orders = withLock({} as OperatorOverrides, 'package web', { owner: 'a\nb', reason: 'c\nd' });
-  expect(describeReason(findLock(orders, 'package web')!)).toBe('web is locked by a\\nb (c\\nd)');
+  const overrides = withLock({} as OperatorOverrides, 'package web', { owner: 'a\nb', reason: 'c\nd' });
+  expect(describeReason(findLock(overrides, 'package web')!)).toBe('web is locked by a\\nb (c\\nd)');
   expect(lockedByText('a\nb', 'c\nd')).toBe('is locked by a\\nb (c\\nd)');
 });
 

@@ -60,14 +60,14 @@ function start(): Node {
 describe('node', () => {
   it('constructing a node fails if the configuration file does not list it', () => {
     const cluster = parseCluster(text, 'cluster.yaml');
-    const seal = createFrameHmac(new Uint8Array(32));
+    const hmac = createFrameHmac(new Uint8Array(32));
     expect(
       () =>
         new Node(
           {
             cluster,
             node: 'gamma',
-            seal,
+            seal: hmac,
             cipher: throwingCipher,
             wording: ENGLISH,
             keys: [KEY_ID],

@@ -30,17 +30,17 @@ describe.skipIf(!supportsDirectIo)('disks (needs a folder that takes direct I/O)
     clearArbiter(cluster, { kind: 'disk', paths }, { force: false, dryRun: false, watching: () => undefined, ...how });
   const write = (disks: ArbiterDiskSet, writes: number): void => {
     const view = disks.ask({ ask: 'look' });
-    const { document } = sampleArbiterRecord(1);
+    const { document: clusterState } = sampleArbiterRecord(1);
     const block = {
       term: 3,
       role: 'none' as const,
       beat: 1,
       run: '0123456789abcdef',
       writes,
-      version: document.version,
+      version: clusterState.version,
     };
     const storageId = view.outcome === 'blocks' ? view.storageId : '';
-    expect(disks.ask({ ask: 'put', storageId, block, document, mend: false }).outcome).toBe('blocks');
+    expect(disks.ask({ ask: 'put', storageId, block, document: clusterState, mend: false }).outcome).toBe('blocks');
   };
   const made = (name: string): { path: string; disks: ArbiterDiskSet } => {
     const path = join(folder, name);

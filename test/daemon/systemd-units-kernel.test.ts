@@ -232,8 +232,8 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
   });
 
   test('starting a systemd target fails if one of its member units fails', async () => {
-    const start = await run('start', 'group.target');
-    expect([commandResult(start), start.lastLine]).toEqual(['here', 'its member broken.service is failed']);
+    const trackedRun = await run('start', 'group.target');
+    expect([commandResult(trackedRun), trackedRun.lastLine]).toEqual(['here', 'its member broken.service is failed']);
   });
 
   test.each(['plain.target', 'once.service', 'run-data.mount'])(

@@ -34,8 +34,8 @@ export interface Play {
   usesUplink: boolean;
 }
 
-function staysOf(holds: readonly OwnershipInterval[]): Stay[] {
-  const arrivals = holds.filter(({ node }, i) => node !== holds[i - 1]?.node);
+function staysOf(ownerships: readonly OwnershipInterval[]): Stay[] {
+  const arrivals = ownerships.filter(({ node }, i) => node !== ownerships[i - 1]?.node);
   return arrivals.map(({ node, fromMs }, i) => ({ node, fromMs, toMs: arrivals[i + 1]?.fromMs ?? END_MS }));
 }
 

@@ -92,8 +92,8 @@ describe('the demo', () => {
   it('the demo narrates only what was recorded', () => {
     const step = stepOf('freeze alpha');
     const lines = step.lines.filter(({ entry }) => entry === undefined);
-    const holds = step.holds.map((hold) => ({ ...hold, toMs: step.toMs }));
-    expect(textsOf({ ...step, lines, holds })).toEqual([]);
+    const holds = step.ownerships.map((hold) => ({ ...hold, toMs: step.toMs }));
+    expect(textsOf({ ...step, lines, ownerships: holds })).toEqual([]);
   });
 
   it('the demo describes each step in one to five sentences', () => {

@@ -80,9 +80,9 @@ export class ArbiterDiskSet {
       const blocks = Object.fromEntries(
         Object.entries(records).map(([node, record]) => [node, record === null ? null : record.block]),
       );
-      const document = this.#readNewestState(surveys, newestVersionInBlocks(blocks));
-      if (document !== 'replaced')
-        return { outcome: 'blocks', storageId: surveys[0]!.header.storageId, blocks, document };
+      const clusterState = this.#readNewestState(surveys, newestVersionInBlocks(blocks));
+      if (clusterState !== 'replaced')
+        return { outcome: 'blocks', storageId: surveys[0]!.header.storageId, blocks, document: clusterState };
     }
     throw new DiskError(`${this.#paths[0]}: the cluster state on the disk kept changing while it was being read`);
   }
@@ -111,8 +111,8 @@ export class ArbiterDiskSet {
     for (const [i, { header, records }] of surveys.entries())
       for (const record of Object.values(records)) {
         if (record === null || compareVersions(record.block.version, version) !== 0) continue;
-        const document = this.#registers[i]!.document(header, record);
-        if (document !== null) return document;
+        const clusterState = this.#registers[i]!.document(header, record);
+        if (clusterState !== null) return clusterState;
       }
     return 'replaced';
   }

@@ -86,7 +86,7 @@ export class ArbiterDiskRecordStore {
    * Writes this node's block, based on the contents read earlier. The cluster state is written first, followed by the
    * record that refers to it. Throws `DiskError`.
    */
-  write({ header, records }: DiskContents, block: ArbiterDiskBlock, document: ClusterState): void {
+  write({ header, records }: DiskContents, block: ArbiterDiskBlock, clusterState: ClusterState): void {
     const device = this.#open();
     const { node, keys } = this.#self;
     const own = records[node];
@@ -98,7 +98,7 @@ export class ArbiterDiskRecordStore {
         'unprepared',
       );
     this.#lock(device, index);
-    const text = Buffer.from(JSON.stringify(document), 'utf8');
+    const text = Buffer.from(JSON.stringify(clusterState), 'utf8');
     if (text.length > header.documentBytes)
       throw new DiskError(
         `${this.#path}: the cluster state needs ${text.length} bytes, but the arbiter disk reserves only ${header.documentBytes}`,
@@ -110,7 +110,7 @@ export class ArbiterDiskRecordStore {
     if (!isThere) device.write(clusterStateOffset(header, index, place), text);
     const record = { node, block, place, length: text.length, digest };
     device.write(recordOffset(index), encodeRecord(header.storageId, record, keys[0]!, keys[1]));
-    this.#cachedState = document;
+    this.#cachedState = clusterState;
   }
 
   /**
@@ -125,10 +125,11 @@ export class ArbiterDiskRecordStore {
     if (length > header.documentBytes) throw this.#damagedError(node);
     const text = this.#readStateBytes(device, header, record);
     if (!sha256Digest(text).equals(digest)) return null;
-    const document = storedClusterState(text);
-    if (document === null || compareVersions(document.version, block.version) !== 0) throw this.#damagedError(node);
-    this.#cachedState = document;
-    return document;
+    const clusterState = storedClusterState(text);
+    if (clusterState === null || compareVersions(clusterState.version, block.version) !== 0)
+      throw this.#damagedError(node);
+    this.#cachedState = clusterState;
+    return clusterState;
   }
 
   #readStateBytes(device: DirectIoDevice, header: DiskHeader, { node, place, length }: DiskRecord): Buffer {

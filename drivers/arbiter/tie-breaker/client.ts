@@ -33,7 +33,7 @@ export interface TieBreakerSettings {
 }
 
 interface Decrypted {
-  stamp: ArbiterCompareAndSwapToken;
+  token: ArbiterCompareAndSwapToken;
   record: ArbiterRecord;
   writtenAt: Date | null;
 }
@@ -79,7 +79,7 @@ export class TieBreakerArbiter {
     if (found === 'missing') return { outcome: 'missing' };
     if (found === 'unreadable') return unknown(unreadableRecordFailure(this.#settings.address));
     const isDone = request.ask === 'read' || outcome.isSwapped;
-    return { outcome: isDone ? 'done' : 'refused', stamp: found.stamp, record: found.record };
+    return { outcome: isDone ? 'done' : 'refused', stamp: found.token, record: found.record };
   }
 
   /** Reads the register, regardless of who wrote its value. */
@@ -113,7 +113,7 @@ export class TieBreakerArbiter {
     const isExpected =
       typeof found === 'string'
         ? found === 'missing' && expect === null
-        : found.stamp.created === expect?.created && found.stamp.modified === expect.modified;
+        : found.token.created === expect?.created && found.token.modified === expect.modified;
     if (!isExpected) return null;
     const stamp = `${expect?.created ?? randomInt(1, 2 ** 47)} ${BigInt(expect?.modified ?? 0) + 1n}`;
     const text = `${stamp}\n${serializeArbiterRecord(record, new Date())}`;
@@ -148,7 +148,7 @@ export class TieBreakerArbiter {
     const [, created, modified, json = ''] = /^(\d+) (\d+)\n(.*)$/s.exec(text ?? '') ?? [];
     const record = parseArbiterRecord(json);
     if (created === undefined || modified === undefined || record === null) return { version, found: 'unreadable' };
-    return { version, found: { stamp: { created, modified }, record, writtenAt: parseArbiterRecordTimestamp(json) } };
+    return { version, found: { token: { created, modified }, record, writtenAt: parseArbiterRecordTimestamp(json) } };
   }
 
   async #send(operation: Operation, withinMs: Ms): Promise<Outcome | TieBreakerFailure> {

@@ -67,7 +67,7 @@ export class SharedDisk {
   }
 
   /** The newest cluster state on the disk. */
-  get document(): ClusterState | null {
+  get clusterState(): ClusterState | null {
     return viewOf(this.#contents).document;
   }
 
@@ -79,7 +79,10 @@ export class SharedDisk {
     });
   }
 
-  write(node: string, { storageId, block, document, mend }: Extract<DiskRequest, { ask: 'put' }>): DiskFailure | null {
+  write(
+    node: string,
+    { storageId, block, document: clusterState, mend }: Extract<DiskRequest, { ask: 'put' }>,
+  ): DiskFailure | null {
     const failure = this.#failure(node);
     if (failure !== null) return failure;
     if (this.state === 'read-only') return { text: 'EROFS: read-only file system' };
@@ -89,7 +92,7 @@ export class SharedDisk {
     // Linux driver detects both by reading before it writes.
     if (contents.storageId !== storageId || (contents.blocks[node] === null && !mend)) return null;
     contents.blocks[node] = structuredClone(block);
-    contents.documents[node] = structuredClone(document);
+    contents.documents[node] = structuredClone(clusterState);
     this.sim.changed();
     return null;
   }
@@ -167,6 +170,6 @@ function viewOf({ storageId, blocks, documents }: Contents): ArbiterDiskReadResu
   const node = Object.keys(blocks).find(
     (name) => newest !== null && blocks[name] && compareVersions(blocks[name].version, newest) === 0,
   );
-  const document = node === undefined ? null : documents[node]!;
-  return structuredClone({ outcome: 'blocks', storageId, blocks, document });
+  const clusterState = node === undefined ? null : documents[node]!;
+  return structuredClone({ outcome: 'blocks', storageId, blocks, document: clusterState });
 }

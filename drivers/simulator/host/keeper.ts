@@ -183,11 +183,11 @@ export class SimulatedKeeper {
     else this.#after(run, tookMs, () => this.#finish(run, failure));
   }
 
-  #mount(start: ProgramRun, device: string | undefined): void {
-    if (!this.#storage.mount(this.#host, start.package)) return;
-    this.#alive.add(start);
+  #mount(run: ProgramRun, device: string | undefined): void {
+    if (!this.#storage.mount(this.#host, run.package)) return;
+    this.#alive.add(run);
     // Record the mounted block device. The daemon learns of it with the next progress report of this program run.
-    if (device !== undefined) applyKeeperReport(this.#records.get(start.id)!, `device 8:0 1 ${encodeURI(device)}`);
+    if (device !== undefined) applyKeeperReport(this.#records.get(run.id)!, `device 8:0 1 ${encodeURI(device)}`);
   }
 
   /** A container gets a copy of the host's mounts, so it holds the file system only if that is mounted now. */
@@ -242,20 +242,20 @@ export class SimulatedKeeper {
   }
 
   #finish(run: ProgramRun, failure: string | null): void {
-    const start = [...this.#alive].find((other) => keyOf(other) === keyOf(run));
+    const trackedRun = [...this.#alive].find((other) => keyOf(other) === keyOf(run));
     const [restarting, downSince] = [...this.#restarting].find(([other]) => keyOf(other) === keyOf(run)) ?? [];
     if (failure === null && (run.does === 'halt' || run.does === 'kill')) {
-      this.#die(start);
+      this.#die(trackedRun);
       if (restarting) this.#restarting.delete(restarting);
     }
     // A unit's monitor knows of a restart in progress, and waits for it until the start timeout.
     const isAwaited =
       run.kind === 'systemd' && this.#clock.now < (downSince ?? -Infinity) + programTimeoutMs(run, 'start');
     if (run.does === 'monitor' && failure === null && isAwaited) run.unitState = 'changing';
-    if (run.does === 'look') run.lastLine = start ? 'active' : 'inactive';
-    const end = failure ?? `exited ${start || run.unitState ? 0 : this.#exitCodeIfNotRunning(run)}`;
+    if (run.does === 'look') run.lastLine = trackedRun ? 'active' : 'inactive';
+    const end = failure ?? `exited ${trackedRun || run.unitState ? 0 : this.#exitCodeIfNotRunning(run)}`;
     if (this.#alive.has(run) && end === 'exited 0') this.uptime.begin(run);
-    if (start === run && this.#isKept(run)) this.#report(run, end);
+    if (trackedRun === run && this.#isKept(run)) this.#report(run, end);
     else this.#report(run, end, 'gone');
   }
 
@@ -276,47 +276,52 @@ export class SimulatedKeeper {
     this.#after(run, SIGNAL_MS + tookMs, () => this.#terminate(run, 'ended'));
   }
 
-  #die(start: ProgramRun | undefined): void {
-    if (start === undefined) return;
-    this.#alive.delete(start);
-    this.uptime.end(start);
-    if (this.#watched.delete(start)) {
-      this.#exited.add(start);
+  #die(run: ProgramRun | undefined): void {
+    if (run === undefined) return;
+    this.#alive.delete(run);
+    this.uptime.end(run);
+    if (this.#watched.delete(run)) {
+      this.#exited.add(run);
       // The real watch polls, and notices after half an interval on average.
-      this.#clock.after(SERVICE_WATCH_MS / 2, () => this.#reportExit(start));
+      this.#clock.after(SERVICE_WATCH_MS / 2, () => this.#reportExit(run));
     }
-    if (this.#mounting.has(keyOf(start)) && !this.#heldByContainer.has(start.package))
-      this.#storage.unmount(this.#host, start.package);
-    if (start.kind === 'service') this.#report(start, 'killed 9', 'gone');
-    else if (start.outcome !== null) this.#report(start, 'gone');
+    if (this.#mounting.has(keyOf(run)) && !this.#heldByContainer.has(run.package))
+      this.#storage.unmount(this.#host, run.package);
+    if (run.kind === 'service') this.#report(run, 'killed 9', 'gone');
+    else if (run.outcome !== null) this.#report(run, 'gone');
   }
 
   /** The new process is no descendant of the keeper, so only a `service` cannot be restarted in this way. */
-  #restart(start: ProgramRun | undefined, afterMs: Ms): void {
-    this.#die(start);
-    if (start === undefined || start.kind === 'service' || this.#mounting.has(keyOf(start))) return;
-    this.#restarting.set(start, this.#clock.now);
+  #restart(run: ProgramRun | undefined, afterMs: Ms): void {
+    this.#die(run);
+    if (run === undefined || run.kind === 'service' || this.#mounting.has(keyOf(run))) return;
+    this.#restarting.set(run, this.#clock.now);
     this.#clock.after(afterMs, () => {
-      if (!this.#restarting.delete(start)) return;
-      this.#alive.add(start);
-      this.uptime.begin(start);
+      if (!this.#restarting.delete(run)) return;
+      this.#alive.add(run);
+      this.uptime.begin(run);
     });
   }
 
-  #reportExit(start: ProgramRun): void {
-    if (!this.#exited.delete(start) || !this.#records.has(start.id)) return;
-    this.#clock.after(0, () => this.onInput({ kind: 'services-vanished', ids: [], programs: [start.id] }));
+  #reportExit(run: ProgramRun): void {
+    if (!this.#exited.delete(run) || !this.#records.has(run.id)) return;
+    this.#clock.after(0, () => this.onInput({ kind: 'services-vanished', ids: [], programs: [run.id] }));
   }
 
   /** The process of a program is known if systemd names it, or if it descends from the start command. */
   #renewWatch(monitor: ProgramRun): void {
     const record = [...this.#records.values()].find(({ run }) => run.does === 'start' && keyOf(run) === keyOf(monitor));
     if (record === undefined) return;
-    const start = record.run;
-    this.#reportExit(start);
-    if (!hasMonitorPassed(monitor) || !this.#alive.has(start) || (start.isGone && start.kind !== 'systemd')) return;
+    const trackedRun = record.run;
+    this.#reportExit(trackedRun);
+    if (
+      !hasMonitorPassed(monitor) ||
+      !this.#alive.has(trackedRun) ||
+      (trackedRun.isGone && trackedRun.kind !== 'systemd')
+    )
+      return;
     applyKeeperReport(record, 'passed');
-    this.#watched.add(start);
+    this.#watched.add(trackedRun);
   }
 
   /** Ends all processes of the run. */

@@ -16,21 +16,21 @@ export class ProgramUptime {
   }
 
   /** Records that the program is up after `delayMs`, unless it ends before. */
-  begin(start: ProgramRun, delayMs: Ms = 0): void {
+  begin(run: ProgramRun, delayMs: Ms = 0): void {
     const fromMs = this.#clock.now + delayMs;
-    const interval = { node: this.#node, package: start.package, program: start.program, fromMs, toMs: Infinity };
-    this.#open.set(start, interval);
+    const interval = { node: this.#node, package: run.package, program: run.program, fromMs, toMs: Infinity };
+    this.#open.set(run, interval);
     this.#intervals.push(interval);
   }
 
-  end(start: ProgramRun): void {
-    const interval = this.#open.get(start);
+  end(run: ProgramRun): void {
+    const interval = this.#open.get(run);
     if (interval) interval.toMs = this.#clock.now;
-    this.#open.delete(start);
+    this.#open.delete(run);
   }
 
   endAll(): void {
-    for (const start of this.#open.keys()) this.end(start);
+    for (const run of this.#open.keys()) this.end(run);
   }
 
   /** Returns the intervals that have begun, with times relative to `zero`. */

@@ -4,7 +4,7 @@ import { applyConfigFlags } from '../apply-config-command.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
-import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan as Planned } from '../plan.js';
+import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../plan.js';
 import { readClusterFileToApply } from '../trusted-file.js';
 import { SimulationProgress } from '../simulation-progress.js';
 
@@ -23,7 +23,7 @@ export default class Plan extends BatonCommand {
 
   static override flags = { rehearsal: applyConfigFlags.rehearsal };
 
-  async run(): Promise<Planned> {
+  async run(): Promise<ConfigChangePlan> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
     const file = await readClusterFileToApply(name, flags['state-dir']);

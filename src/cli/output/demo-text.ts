@@ -27,13 +27,13 @@ function clock(at: Ms): string {
   return at < 0 ? 'startup' : `${(at / 1000).toFixed(3)} s`;
 }
 
-export function introText({ lab, fallbackReason, setting }: DemoStartInfo, paint: Colorizer): string[] {
+export function introText({ lab, fallbackReason, layout }: DemoStartInfo, paint: Colorizer): string[] {
   const where =
     lab === 'kernel'
       ? 'On this kernel: real daemons and real packets, in temporary network namespaces.'
       : "On the simulator: baton's real failover logic, on a simulated network and in virtual time.";
-  const adoptive = setting.packages.flatMap(({ nodes }) => nodes);
-  const nodes = setting.nodes.map(({ name }) => name);
+  const adoptive = layout.packages.flatMap(({ nodes }) => nodes);
+  const nodes = layout.nodes.map(({ name }) => name);
   const voters = nodes.filter((name) => !adoptive.includes(name));
   return [
     paint.bold(where),
@@ -42,7 +42,7 @@ export function introText({ lab, fallbackReason, setting }: DemoStartInfo, paint
     `The servers are ${joinWithAnd(nodes)}.${voters.map((name) => ` ${name} runs no package; its vote provides a majority.`).join('')}`,
     'A package is a group of virtual IP addresses that fail over together. An elected coordinator assigns',
     'each package to a server, which may answer for it only while it holds a short, renewable lease.',
-    `The packages are ${joinWithAnd(setting.packages.map(({ name }) => packageLabel(setting, name)))}.`,
+    `The packages are ${joinWithAnd(layout.packages.map(({ name }) => packageLabel(layout, name)))}.`,
     'A client pings every virtual IP once per millisecond. More than 5 ms without a reply is an outage.',
   ];
 }
@@ -51,11 +51,11 @@ export function demoStepHeadlineText({ at, text }: TimelineLine, paint: Colorize
   return ['', paint.bold(`At ${(at / 1000).toFixed(1)} s: ${text}`)];
 }
 
-function eventText({ what, text, entry }: TimelineLine, setting: ScenarioLayout): string {
+function eventText({ what, text, entry }: TimelineLine, layout: ScenarioLayout): string {
   if (entry === undefined) return `${what}: ${text}`;
   const { node, event, peer, nic, net, address, from, to, cause } = entry;
   const change = to !== undefined && from === undefined ? `→ ${to}` : from && `${from} → ${to ?? 'none'}`;
-  const parts = [node, event, findPackageForEvent(setting, entry), peer, nic ?? net, address, change, `(${cause})`];
+  const parts = [node, event, findPackageForEvent(layout, entry), peer, nic ?? net, address, change, `(${cause})`];
   return parts.filter(Boolean).join(' ');
 }
 
@@ -72,17 +72,17 @@ export function stepText(step: DemoStep, paint: Colorizer, verbose: boolean): st
   return [
     ...[...describeActions(step), ...failures].sort((a, b) => a.at - b.at).map(({ at, text }) => row(after(at), text)),
     ...describeClientOutages(step).map((text) => row('', text)),
-    ...events.map((line) => paint.dim(row(clock(line.at), `| ${eventText(line, step.setting)}`))),
+    ...events.map((line) => paint.dim(row(clock(line.at), `| ${eventText(line, step.layout)}`))),
   ];
 }
 
 /** Formats the table of client outages. It has one row for each step of the demo, so that the rows add up to the total. */
-function outageTable({ outages, timeline, setting }: ScenarioReport, paint: Colorizer): string[] {
+function outageTable({ outages, timeline, setting: layout }: ScenarioReport, paint: Colorizer): string[] {
   const headlines = timeline.filter(({ what }) => what === 'say');
   const between = (fromMs: Ms, toMs: Ms): string[] =>
     outages.map((probe) => outageBetween(probe, fromMs, toMs)).map((ms) => (ms === 0 ? '-' : `${ms.toFixed(1)} ms`));
   const columns = outages.map(({ address }): TableColumn => ({ title: address, align: 'right' }));
-  const owners = outages.map(({ address }) => setting.packages.find((one) => one.addresses.includes(address))?.name);
+  const owners = outages.map(({ address }) => layout.packages.find((one) => one.addresses.includes(address))?.name);
   return formatTable(
     [{ title: 'OUTAGE SEEN BY THE CLIENT' }, ...columns],
     [

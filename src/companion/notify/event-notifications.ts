@@ -47,19 +47,19 @@ export function notificationForEvent(
   memory: StateFromEarlierEvents,
   seen: SeenPlacements,
 ): NotificationContent | null {
-  const news = describeEvent(line, status, memory, seen);
-  if (news === null) return null;
-  const { topic, severity } = NOTIFY_EVENTS[news.event];
+  const content = describeEvent(line, status, memory, seen);
+  if (content === null) return null;
+  const { topic, severity } = NOTIFY_EVENTS[content.event];
   // Decide whether to add a sentence about the impact on clients. It is omitted while the node starts or stops, when
   // package states are unknown, and for commands, drills and copies, which describe their own result.
   const hasImpact =
     topic === 'packages' ||
     topic === 'network' ||
     (topic === 'cluster' && severity !== 'info') ||
-    news.event === 'node-fenced';
+    content.event === 'node-fenced';
   return {
-    ...news,
-    node: news.node ?? line.node,
+    ...content,
+    node: content.node ?? line.node,
     ...(line.package && { package: line.package }),
     ...(hasImpact && { impact: impactText(status, serviceStates(status), line.package) }),
   };

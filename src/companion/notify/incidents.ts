@@ -319,14 +319,14 @@ export class Incidents {
     return !incident.report && this.#isWithin(incident.openedAt, GROUPING_DELAY_MS);
   }
 
-  #newReport(incident: Incident, teller: string): IncidentReport {
+  #newReport(incident: Incident, sender: string): IncidentReport {
     const members = membersOf(incident);
     const isLead = ({ event }: IncidentMember): boolean => event === 'no-quorum' || event === 'package-down';
     const { key: lead, event, severity } = members.find(isLead) ?? members[0]!;
     const id = hashId(
       this.#origin.cluster,
       'incident',
-      incident.isShared ? '' : teller,
+      incident.isShared ? '' : sender,
       lead,
       timeSlot(incident.openedAt),
     );
@@ -336,7 +336,7 @@ export class Incidents {
       event,
       at: null,
       severity: severity === 'info' ? severity : 'warning',
-      teller,
+      teller: sender,
       updates: 0,
       isUnsent: true,
     };
@@ -385,7 +385,7 @@ export class Incidents {
     return messages;
   }
 
-  #raise(incident: Incident, severity: Severity, teller: string, recovered: IncidentMember[]): NotificationMessage[] {
+  #raise(incident: Incident, severity: Severity, sender: string, recovered: IncidentMember[]): NotificationMessage[] {
     const { status, wall } = this.#tracker;
     const report = incident.report!;
     const members = membersOf(incident).filter((it) => !isOpen(it) || isCritical(it) || this.#shown.has(it.key));
@@ -395,9 +395,9 @@ export class Incidents {
       : { id: hashId(report.id, 'raised', ++report.updates), time: new Date(wall).toISOString(), escalates: report.id };
     const lead = isFirst ? undefined : members.find((it) => isCritical(it) && !it.isReported);
     if (report.isUnsent) report.missedBy = absentPeers(status, members);
-    Object.assign(report, { severity, teller, at: wall, isUnsent: false });
+    Object.assign(report, { severity, teller: sender, at: wall, isUnsent: false });
     for (const member of members) member.isReported = true;
-    if (teller !== status.node) return [];
+    if (sender !== status.node) return [];
     this.#describe(rest.id, incident, members.filter(severity === 'critical' ? isCritical : isOpen), severity);
     const content = { ...namesOf(incident, lead), ...raisedWording(status, members, recovered), severity };
     return [createMessage(this.#origin, content, { ...rest, state: 'raised' })];

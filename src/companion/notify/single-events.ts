@@ -55,18 +55,18 @@ const LAST_NODE_KEY = 'last-node';
 /** The suffix of the key under which a warning that has become critical is reported. */
 const ESCALATED = ' critical';
 
-function isCriticalFor(news: NotificationContent, name?: string): boolean {
-  const { event, severity = NOTIFY_EVENTS[event].severity } = news;
-  return severity === 'critical' && (name === undefined || (news.package ?? name) === name);
+function isCriticalFor(content: NotificationContent, name?: string): boolean {
+  const { event, severity = NOTIFY_EVENTS[event].severity } = content;
+  return severity === 'critical' && (name === undefined || (content.package ?? name) === name);
 }
 
 const isSharedWithOtherNodes = ({ isShared, isOwn }: Problem): boolean => isShared && !isOwn;
 
 /** Returns the problems that were open before a restart. Versions up to 0.5.0 also stored unreported ones, which are dropped. */
-export function restoreSingleEvents({ troubles }: SingleEventState): Condition[] {
-  for (const [key, { teller }] of Object.entries(troubles)) if (!teller) delete troubles[key];
-  return Object.entries(troubles).map(([key, { news, isShared, proof }]) => ({
-    ...news,
+export function restoreSingleEvents({ troubles: openProblems }: SingleEventState): Condition[] {
+  for (const [key, { teller: sender }] of Object.entries(openProblems)) if (!sender) delete openProblems[key];
+  return Object.entries(openProblems).map(([key, { news: content, isShared, proof }]) => ({
+    ...content,
     key,
     eventKey: key,
     isShared,
@@ -82,7 +82,7 @@ export class SingleEvents {
   readonly #tracker: ProblemTracker;
   /** For each key, the time slot in which its problem last began, and how often it had already begun in that slot. */
   readonly #slots = new Map<string, { slot: number; before: number }>();
-  #lastCopyFailure: { id: string; at: number; news: NotificationContent } | null = null;
+  #lastCopyFailure: { id: string; at: number; content: NotificationContent } | null = null;
 
   /** `state` is modified in place. */
   constructor(state: SingleEventState, origin: MessageOrigin, tracker: ProblemTracker) {
@@ -95,13 +95,15 @@ export class SingleEvents {
   /** Versions up to 0.4.0 took the key of an alarm from its text. An alarm that they reported keeps that key while it lasts. */
   withStoredKeys(conditions: readonly Condition[]): Condition[] {
     const orphans = Object.entries(this.#raised).filter(
-      ([key, { news }]) => !news.subject && !key.endsWith(ESCALATED) && !conditions.some((it) => it.eventKey === key),
+      ([key, { news: content }]) =>
+        !content.subject && !key.endsWith(ESCALATED) && !conditions.some((it) => it.eventKey === key),
     );
     return conditions.map((condition) => {
       const { event, eventKey, package: name } = condition;
       if (eventKey === undefined || eventKey in this.#raised) return condition;
       const index = orphans.findIndex(
-        ([key, { news }]) => key.startsWith(`${event} `) && (news.package ?? name) === (name ?? news.package),
+        ([key, { news: content }]) =>
+          key.startsWith(`${event} `) && (content.package ?? name) === (name ?? content.package),
       );
       if (index < 0) return condition;
       const [key] = orphans.splice(index, 1)[0]!;
@@ -114,17 +116,24 @@ export class SingleEvents {
     const events: SingleEvent[] = [];
     const outage = LAST_NODE_KEY in this.#raised ? null : lastNodeOutage(line, status);
     if (outage !== null) {
-      this.#store(LAST_NODE_KEY, { ...outage, isShared: false, teller: status.node, beganAt: Date.parse(line.time) });
+      const { content, ...rest } = outage;
+      this.#store(LAST_NODE_KEY, {
+        news: content,
+        ...rest,
+        isShared: false,
+        teller: status.node,
+        beganAt: Date.parse(line.time),
+      });
       events.push(this.#event(LAST_NODE_KEY));
     }
-    const news = notificationForEvent(line, status, this.#state, seen);
-    if (news === null) return events;
+    const content = notificationForEvent(line, status, this.#state, seen);
+    if (content === null) return events;
     const id = hashId(this.#origin.cluster, JSON.stringify(line));
-    if (COPY_PROBLEM_EVENTS.includes(news.event)) this.#lastCopyFailure = { id, at: line.at, news };
+    if (COPY_PROBLEM_EVENTS.includes(content.event)) this.#lastCopyFailure = { id, at: line.at, content };
     return [
       ...events,
       {
-        message: createMessage(this.#origin, news, { id, alert: id, time: line.time, state: 'happened' }),
+        message: createMessage(this.#origin, content, { id, alert: id, time: line.time, state: 'happened' }),
         about: { keys: [], isCriticalOnly: false, isShared: false },
       },
     ];
@@ -134,12 +143,12 @@ export class SingleEvents {
   update(all: readonly Problem[]): SingleEvent[] {
     this.#state.daemon ??= 'running';
     const named = all.filter(({ eventKey }) => eventKey !== undefined);
-    const pagers = named.filter(
+    const criticalProblems = named.filter(
       (it) => isCriticalFor(it) && !it.isOutage && (it.phase === 'present' || it.phase === 'pending'),
     );
-    const problems = [...named, ...named.flatMap((it) => this.#escalation(it, pagers) ?? [])];
+    const problems = [...named, ...named.flatMap((it) => this.#escalation(it, criticalProblems) ?? [])];
     const open = new Set(problems.flatMap((it) => (it.phase === 'ended' ? [] : it.eventKey)));
-    const raised = problems.flatMap((problem) => this.#raise(problem, pagers) ?? []);
+    const raised = problems.flatMap((problem) => this.#raise(problem, criticalProblems) ?? []);
     const ended = Object.keys(this.#raised).filter((key) => !open.has(key) && !this.#awaitsService(key));
     return [
       ...raised,
@@ -165,7 +174,7 @@ export class SingleEvents {
   }
 
   /** A warning that becomes critical is a second problem, so that a program can pair each `raised` with one `over`. */
-  #escalation(problem: Problem, pagers: readonly Problem[]): Problem | null {
+  #escalation(problem: Problem, criticalProblems: readonly Problem[]): Problem | null {
     const wasWarning = ({ eventKey = '' }: Problem): boolean =>
       eventKey in this.#raised && !isCriticalFor(this.#raised[eventKey]!.news);
     const hasSettled = this.#tracker.status.now - problem.severitySince >= this.#tracker.settlesMs;
@@ -175,25 +184,25 @@ export class SingleEvents {
       eventKey: `${problem.eventKey}${ESCALATED}`,
       since: problem.severitySince,
       over: 'An outage has ended',
-      isRedundant: !hasSettled || pagers.some((it) => !wasWarning(it) && isCriticalFor(it, problem.package)),
+      isRedundant: !hasSettled || criticalProblems.some((it) => !wasWarning(it) && isCriticalFor(it, problem.package)),
     };
   }
 
   /** Most outages have a critical alarm or cause. Only the others get a message, once an alarm has had time to appear. */
-  #isCovered({ isOutage, package: name, seenAt }: Problem, pagers: readonly Problem[]): boolean {
+  #isCovered({ isOutage, package: name, seenAt }: Problem, criticalProblems: readonly Problem[]): boolean {
     if (!isOutage) return false;
     const covers = (it: Problem): boolean => it.hasBegun && isCriticalFor(it, name);
-    return this.#tracker.status.now - seenAt < FAILOVER_TAKES_MS || pagers.some(covers);
+    return this.#tracker.status.now - seenAt < FAILOVER_TAKES_MS || criticalProblems.some(covers);
   }
 
   /** Returns the message that reports the problem, if one is due and this node is to send it. */
-  #raise(problem: Problem, pagers: readonly Problem[]): SingleEvent | null {
+  #raise(problem: Problem, criticalProblems: readonly Problem[]): SingleEvent | null {
     const { eventKey: key = '', proof } = problem;
     const known = this.#raised[key];
     if (known && proof) known.proof = proof;
     if (problem.phase !== 'present') return null;
     if (known) return this.#raiseAgain(key, known, problem);
-    if (problem.isRedundant || this.#isCovered(problem, pagers)) return null;
+    if (problem.isRedundant || this.#isCovered(problem, criticalProblems)) return null;
     return this.#raiseFirst(key, problem);
   }
 
@@ -214,8 +223,8 @@ export class SingleEvents {
     const isShared = isSharedWithOtherNodes(problem);
     const sender = this.#tracker.senderOf(isShared, [problem]);
     if (sender === null) return null;
-    const { event, severity, subject, text, impact, action, node, over, proof } = problem;
-    const news = {
+    const { event, severity, subject, text, impact, action, node, over: recoverySubject, proof } = problem;
+    const content = {
       event,
       ...(severity && { severity }),
       subject,
@@ -227,14 +236,23 @@ export class SingleEvents {
     };
     const awaits = status.packages
       .map(({ name }) => name)
-      .filter((name) => isCriticalFor(news, name) && this.#tracker.isDown(name));
+      .filter((name) => isCriticalFor(content, name) && this.#tracker.isDown(name));
     const beganAt = Math.round(wall - status.now + problem.since!);
-    const stored = this.#store(key, { beganAt, news, isShared, over, awaits, proof, teller: sender, at: wall });
+    const stored = this.#store(key, {
+      beganAt,
+      news: content,
+      isShared,
+      over: recoverySubject,
+      awaits,
+      proof,
+      teller: sender,
+      at: wall,
+    });
     // A failed file copy both logs an event and raises an alarm. The end of the alarm resolves that event.
     const copy = event === 'copy' ? this.#lastCopyFailure : null;
     if (copy !== null && Math.abs(copy.at - problem.since!) < PROBLEM_DEBOUNCE_MS) {
       stored.id = copy.id;
-      stored.news = { ...news, event: copy.news.event };
+      stored.news = { ...content, event: copy.content.event };
       return null;
     }
     return sender === status.node ? this.#event(key) : null;
@@ -250,22 +268,22 @@ export class SingleEvents {
   }
 
   #awaitsService(key: string): boolean {
-    const { news, awaits = [] } = this.#raised[key]!;
+    const { news: content, awaits = [] } = this.#raised[key]!;
     if (key === LAST_NODE_KEY && this.#state.daemon === 'stopped') return true;
     const standsFor = (name: string): boolean =>
-      news.package === name || news.event === 'package-down' || !(`package-down ${name}` in this.#raised);
+      content.package === name || content.event === 'package-down' || !(`package-down ${name}` in this.#raised);
     return awaits.some((name) => standsFor(name) && this.#tracker.isDown(name));
   }
 
   #resolve(key: string, problem: Problem | undefined): SingleEvent | null {
     const { status, wall } = this.#tracker;
     const raised = this.#raised[key]!;
-    const { id, news, over, beganAt } = raised;
+    const { id, news: raisedContent, over: recoverySubject, beganAt } = raised;
     const endedAt = wall - (status.now - (problem?.goneAt ?? status.now));
-    const text = recoveryText(status, { ...news, over }, endedAt - beganAt);
-    const short = news.event === 'package-down' ? 'An outage has ended' : (over ?? text);
+    const text = recoveryText(status, { ...raisedContent, over: recoverySubject }, endedAt - beganAt);
+    const short = raisedContent.event === 'package-down' ? 'An outage has ended' : (recoverySubject ?? text);
     const subject = fittingSubject(this.#origin.cluster, 'OK', [text, short]);
-    const content = { subject, text, impact: servedText(status, news.package), action: undefined };
+    const content = { subject, text, impact: servedText(status, raisedContent.package), action: undefined };
     const time = new Date(endedAt).toISOString();
     const event = this.#event(key, content, { id: hashId(id, 'over'), time, state: 'over', ends: id });
     delete this.#raised[key];
@@ -275,15 +293,15 @@ export class SingleEvents {
   /** Returns the message that raises the problem, with any changes. */
   #event(key: string, content?: Partial<NotificationContent>, fields?: Partial<NotificationMessage>): SingleEvent {
     const { cluster, sender } = this.#origin;
-    const { id, isShared, news, beganAt, awaits = [] } = this.#raised[key]!;
-    const keepsId = COPY_PROBLEM_EVENTS.includes(news.event) || news.event === 'node-stopped';
+    const { id, isShared, news: raisedContent, beganAt, awaits = [] } = this.#raised[key]!;
+    const keepsId = COPY_PROBLEM_EVENTS.includes(raisedContent.event) || raisedContent.event === 'node-stopped';
     const alert = keepsId ? id : hashId(cluster, isShared ? '' : sender, key);
     const rest = { id, alert, time: new Date(beganAt).toISOString(), state: 'raised' as const, ...fields };
     const isCriticalOnly = key.endsWith(ESCALATED);
     const own = isCriticalOnly ? key.slice(0, -ESCALATED.length) : key;
     const about = { keys: [own, ...awaits.map((name) => `down ${name}`)], isCriticalOnly, isShared };
     return {
-      message: createMessage(this.#origin, { ...news, ...content }, rest),
+      message: createMessage(this.#origin, { ...raisedContent, ...content }, rest),
       isForAll: key === LAST_NODE_KEY,
       about,
     };

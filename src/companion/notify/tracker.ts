@@ -260,21 +260,21 @@ export class ProblemTracker {
   }
 
   /** Returns whether another node must repeat the message about these shared problems, because it may not have arrived. */
-  mayBeLost({ teller, at }: Report, problems: readonly Problem[]): boolean {
+  mayBeLost({ teller: sender, at }: Report, problems: readonly Problem[]): boolean {
     const { status } = this;
-    if (this.#mustReportItself(problems)) return teller !== status.node;
-    if (teller === this.#sender) return false;
+    if (this.#mustReportItself(problems)) return sender !== status.node;
+    if (sender === this.#sender) return false;
     const ageMs = Math.abs(this.wall - (at ?? -Infinity));
-    if (cannotNotify(status, teller)) return ageMs < DELIVERY_DEADLINE_MS && !cannotNotify(status, this.#sender);
-    if (isNodeOnline(status, teller)) return teller !== status.node && ageMs < STATUS_SKEW_MS;
+    if (cannotNotify(status, sender)) return ageMs < DELIVERY_DEADLINE_MS && !cannotNotify(status, this.#sender);
+    if (isNodeOnline(status, sender)) return sender !== status.node && ageMs < STATUS_SKEW_MS;
     const isCritical = problems.some(({ severity }) => severity === 'critical');
     return ageMs < this.#nodeTimeoutMs + (isCritical ? DELIVERY_DEADLINE_MS : SEND_DEADLINE_MS);
   }
 
   /** The node that reported a problem also reports its end. While that node is gone, the sender takes its place. */
-  isResponsibleFor({ teller }: Report): boolean {
+  isResponsibleFor({ teller: sender }: Report): boolean {
     const { node, peers } = this.status;
-    const isThere = isNodeOnline(this.status, teller) || peers.some((it) => it.node === teller && it.isRestarting);
-    return (isThere ? teller : this.#sender) === node;
+    const isThere = isNodeOnline(this.status, sender) || peers.some((it) => it.node === sender && it.isRestarting);
+    return (isThere ? sender : this.#sender) === node;
   }
 }

@@ -25,7 +25,7 @@ export function recoveryText(
   problem: Pick<NotificationContent, 'event' | 'node' | 'package'> & { over?: string | null | undefined },
   lastedMs: Ms,
 ): string {
-  const { event, node, package: name, over } = problem;
+  const { event, node, package: name, over: recoverySubject } = problem;
   const lasted = formatTimeSpan(lastedMs);
   const service = serviceStates(status).find((it) => it.name === name);
   if (name !== undefined && service === undefined) return `${name} was removed from the configuration`;
@@ -33,7 +33,7 @@ export function recoveryText(
   if (event === 'package-down' && service?.node) return `${name} is up on ${service.node} after an outage of ${lasted}`;
   if (node !== undefined && ![status, ...status.peers].some((it) => it.node === node))
     return `${node} was removed from the cluster`;
-  return `${over ?? `The problem ${event} has ended`} after ${lasted}`;
+  return `${recoverySubject ?? `The problem ${event} has ended`} after ${lasted}`;
 }
 
 /** Returns the subjects for an alarm that stands for an outage which baton's own gate caused, and nothing for any other. */

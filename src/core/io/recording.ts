@@ -57,9 +57,9 @@ export class CryptoCallRecorder {
   #seals: string[] = [];
   #opened: (string | null)[] = [];
 
-  seal(seal: HmacFunction): HmacFunction {
+  seal(hmac: HmacFunction): HmacFunction {
     return (...rest) => {
-      const sealed = seal(...rest);
+      const sealed = hmac(...rest);
       this.#seals.push(toHex(sealed));
       return sealed;
     };
@@ -76,8 +76,8 @@ export class CryptoCallRecorder {
     };
   }
 
-  wrap({ seal, cipher }: { seal: HmacFunction; cipher: Cipher }): { seal: HmacFunction; cipher: Cipher } {
-    return { seal: this.seal(seal), cipher: this.cipher(cipher) };
+  wrap({ seal: hmac, cipher }: { seal: HmacFunction; cipher: Cipher }): { seal: HmacFunction; cipher: Cipher } {
+    return { seal: this.seal(hmac), cipher: this.cipher(cipher) };
   }
 
   /** Works like `wrap`, but records nothing while `isRecording` returns false. */

@@ -29,24 +29,24 @@ export function coordinatePlacements(
   context: PlacementStageContext,
   timers: ConditionDurationTracker,
 ): { snapshot: ClusterSnapshot; decided: PlacementDecision } | null {
-  const document = membership.changeableClusterState(context.env, context.membership, context.now);
-  if (document === null) return null;
-  const snapshot = buildClusterSnapshot(context, document, timers);
+  const clusterState = membership.changeableClusterState(context.env, context.membership, context.now);
+  if (clusterState === null) return null;
+  const snapshot = buildClusterSnapshot(context, clusterState, timers);
   forgetFailures(context, snapshot);
   answerFinishedOperatorTasks(context, snapshot);
   const beginning = planNewOperatorTasks(context, snapshot);
-  const desired = decidePlacements(snapshot, beginning.orders);
+  const desired = decidePlacements(snapshot, beginning.overrides);
   const held = holdMovesForListeners(context, snapshot, desired, timers);
-  const decided = held.size === 0 ? desired : decidePlacements(snapshot, beginning.orders, held);
+  const decided = held.size === 0 ? desired : decidePlacements(snapshot, beginning.overrides, held);
   const placed = { ...placementsWithoutRequest(context, snapshot), ...decided.change };
-  const counted = withUpdatedFailoverCounts(snapshot, beginning.orders, decided.verdicts, decided.change);
+  const counted = withUpdatedFailoverCounts(snapshot, beginning.overrides, decided.verdicts, decided.change);
   const wanted = withoutStalePackageNodePins(
     withFailedPackagesDisabled(snapshot, withLockTimeRemainingUpdated(snapshot, counted)),
     placed,
   );
-  const orders = sameOrders(wanted, document.orders) ? null : wanted;
+  const overrides = sameOrders(wanted, clusterState.orders) ? null : wanted;
   const placements = { ...placementsEndingDrains(snapshot, held), ...decided.change };
-  if (orders === null && Object.keys(placements).length === 0) {
+  if (overrides === null && Object.keys(placements).length === 0) {
     for (const task of beginning.tasks) task.begun = true;
     if (beginning.tasks.length > 0) answerFinishedOperatorTasks(context, snapshot);
     return { snapshot, decided };
@@ -59,7 +59,7 @@ export function coordinatePlacements(
       return [name, { cause: its, text: describeReasons(snapshot, why) }];
     }),
   );
-  const change = { ...(orders === null ? {} : { orders }), placements, reasons };
+  const change = { ...(overrides === null ? {} : { overrides }), placements, reasons };
   const version = membership.proposeStateChange(
     context.env,
     context.membership,
@@ -80,9 +80,11 @@ export function coordinatePlacements(
  * Returns the placements of the packages that no operator has asked to move. A move that waits for subscribed programs
  * to get ready may be abandoned before any placement has changed, and its target must not stay recorded.
  */
-function placementsWithoutRequest({ state }: PlacementStageContext, { document }: ClusterSnapshot): Placements {
+function placementsWithoutRequest({ state }: PlacementStageContext, { clusterState }: ClusterSnapshot): Placements {
   if (state.listeners === undefined) return {};
-  return Object.fromEntries(Object.entries(document.placements).filter(([name]) => !(name in state.requestedNodes)));
+  return Object.fromEntries(
+    Object.entries(clusterState.placements).filter(([name]) => !(name in state.requestedNodes)),
+  );
 }
 
 /**
@@ -110,7 +112,7 @@ function recordProposal(
 ): void {
   for (const [name, next] of Object.entries(change)) {
     const verdict = verdicts[name]!;
-    const before = snapshot.document.placements[name] ?? null;
+    const before = snapshot.clusterState.placements[name] ?? null;
     if (next.state === 'run') recordStart(context, name, before?.node ?? null, next, verdict, version);
     else {
       const evidence = { version, why: verdict.why.map(context.env.wording.reason) };

@@ -138,7 +138,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   handleForwardedRequests(context);
   if (maySkipAsFollower(context, input) || postponeIfTooSoon(context, input)) return;
   state.lookedAt = now;
-  const document = membership.storedClusterState(membershipState);
+  const clusterState = membership.storedClusterState(membershipState);
   const timers: ConditionDurationTracker = { since: {}, dueAt: FAR_FUTURE };
   const wasIdle = hasNoPendingWork(state);
   evaluate(context, timers);
@@ -153,7 +153,7 @@ export function handleInput(context: PlacementInputContext, input: Input): void 
   // Remember this evaluation's inputs, so that later evaluations can be skipped while they are unchanged. Do not do so
   // after a proposal or an operator request, because both need another evaluation.
   state.lastInputs =
-    wasIdle && membership.storedClusterState(membershipState) === document ? capturePlacementInputs(context) : null;
+    wasIdle && membership.storedClusterState(membershipState) === clusterState ? capturePlacementInputs(context) : null;
 }
 
 function maySkipAsFollower(context: PlacementStageContext, input: Input): boolean {
@@ -174,22 +174,22 @@ function evaluate(context: PlacementStageContext, timers: ConditionDurationTrack
   }
   trackFailoverCounts(context, membership.storedClusterState(context.membership)?.orders.packages ?? {});
   const coordinated = isCoordinator(context) ? coordinatePlacements(context, timers) : null;
-  const document = membership.storedClusterState(context.membership);
+  const clusterState = membership.storedClusterState(context.membership);
   // No package can start without a coordinator, so reset the timers that measure how long a problem has lasted. They
   // start again once there is a coordinator.
-  if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null)) {
+  if (coordinated === null && (clusterState === null || membership.knownCoordinator(context.membership) === null)) {
     doubtPackageAlarms(context);
     return void (state.since = {});
   }
   // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
   // report a start as overdue.
-  if (document?.digest !== context.env.cluster.digest) return void (state.since = {});
-  const snapshot = coordinated?.snapshot ?? buildClusterSnapshot(context, document, timers);
+  if (clusterState?.digest !== context.env.cluster.digest) return void (state.since = {});
+  const snapshot = coordinated?.snapshot ?? buildClusterSnapshot(context, clusterState, timers);
   trackPackageChanges(context, snapshot);
   repeatOrEndMoveWarnings(context, snapshot);
   // Every node counts down the locks, for its status output and in case it becomes coordinator.
-  if (coordinated === null) withLockTimeRemainingUpdated(snapshot, document.orders);
-  const decided = coordinated?.decided ?? decidePlacements(snapshot, snapshot.document.orders);
+  if (coordinated === null) withLockTimeRemainingUpdated(snapshot, clusterState.orders);
+  const decided = coordinated?.decided ?? decidePlacements(snapshot, snapshot.clusterState.orders);
   // A coordinator that could change the cluster state has already proposed the change.
   state.wantsChange = coordinated === null && Object.keys(decided.change).length > 0;
   updatePackageAlarms(context, snapshot, decided);
@@ -213,7 +213,7 @@ export function status(context: PlacementStageContext): PackageStageStatus {
   const { env, state, membership: membershipState } = context;
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
-  const document = membership.storedClusterState(membershipState);
+  const clusterState = membership.storedClusterState(membershipState);
   if (env.cluster.packages.length === 0) {
     const roles = Object.fromEntries(env.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
     return { packages: [], roles, avoided: [], halted: [], alarms, decisions, dropped };
@@ -225,19 +225,19 @@ export function status(context: PlacementStageContext): PackageStageStatus {
     orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
     digest: '',
   };
-  const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
+  const snapshot = buildClusterSnapshot(context, clusterState ?? blank, { since: {}, dueAt: FAR_FUTURE });
   // A network counts as up while any of its interfaces is, but the clients of a stranded one are cut off.
   for (const [node, { nets }] of Object.entries(snapshot.nodes))
     for (const net in nets) if (isNetStranded(env, membershipState, node, net)) nets[net] = false;
-  const { orders } = snapshot.document;
+  const { orders: overrides } = snapshot.clusterState;
   const names = env.cluster.nodes.map(({ name }) => name);
   const halted = names.filter(
-    (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
+    (name) => overrides.clusterHalted || overrides.haltedNodes.includes(name) || overrides.removedNodes.includes(name),
   );
-  const removed = names.filter((name) => orders.removedNodes.includes(name));
+  const removed = names.filter((name) => overrides.removedNodes.includes(name));
   const ordered = {
-    ...(orders.locks && { locks: lockStatuses(context, orders) }),
-    ...(orders.kept && { maintenance: true }),
+    ...(overrides.locks && { locks: lockStatuses(context, overrides) }),
+    ...(overrides.kept && { maintenance: true }),
     ...(removed.length > 0 && { removed }),
   };
   return {

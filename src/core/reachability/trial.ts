@@ -22,13 +22,13 @@ export function avoidNode(known: PackageReachability, { movesWindowMs }: Package
 export function trackTrial({ state, membership, now }: ReachabilityContext, pkg: Package): void {
   const known = state.packages[pkg.name]!;
   const { trial, facts, active, changedAt } = known;
-  const document = storedClusterState(membership);
-  const node = document?.placements[pkg.name]?.node ?? null;
+  const clusterState = storedClusterState(membership);
+  const node = clusterState?.placements[pkg.name]?.node ?? null;
   if (facts.failingOn !== null) trial.answered = whatStillAnswers(known);
   if (active !== null && now - changedAt >= COMPARISON_MS) trial.from = null;
-  if (document === null || node === trial.placedOn) return;
+  if (clusterState === null || node === trial.placedOn) return;
   const left = trial.placedOn;
-  const { cause = '', from } = placementReasons(document, pkg.name).at(-1) ?? {};
+  const { cause = '', from } = placementReasons(clusterState, pkg.name).at(-1) ?? {};
   if (left !== null && trial.from !== null && cause === 'moved-back') {
     avoidNode(known, pkg, left, now);
     trial.undoneOn = left;

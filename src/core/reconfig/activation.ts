@@ -69,17 +69,18 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   const { env, state, now, takeover, membership: membershipState } = context;
   const { known, file } = state;
   if (known === null || state.isTaking || takeover.stopping !== null) return state.isTaking;
-  const document = membership.storedClusterState(membershipState);
-  const hasQuorum = document !== null && membership.hasQuorum({ env, state: membershipState, now });
-  const hasQuorumForConfig = hasQuorum && document.digest === env.cluster.digest;
+  const clusterState = membership.storedClusterState(membershipState);
+  const hasQuorum = clusterState !== null && membership.hasQuorum({ env, state: membershipState, now });
+  const hasQuorumForConfig = hasQuorum && clusterState.digest === env.cluster.digest;
   // A node that rolled back on its own can learn from the arbiter alone that the revision passed its probation.
-  const isInformed = hasQuorumForConfig || (hasQuorum && file.departs === 'went-back' && document.file !== undefined);
+  const isInformed =
+    hasQuorumForConfig || (hasQuorum && file.departs === 'went-back' && clusterState.file !== undefined);
   // Fall back to the newest known revision, because a coordinator that runs an older version of baton omits the
   // revision from the cluster state.
-  const applied = document?.file ?? known.revision;
+  const applied = clusterState?.file ?? known.revision;
   if (
     membershipState.kind === 'off' ||
-    (isInformed && compareRevisions(applied, known.revision) === 0 && !document.file?.trial)
+    (isInformed && compareRevisions(applied, known.revision) === 0 && !clusterState.file?.trial)
   )
     known.isOnProbation = false;
   if (hasQuorumForConfig) state.ledAt = now;

@@ -12,22 +12,22 @@ import type { ReconfigContext, RevisionProbationState, PackageProbationState } f
 /** Notes which packages on probation have begun or finished a planned move. */
 export function trackPlannedMoves(
   context: ReconfigContext,
-  document: ClusterState,
+  clusterState: ClusterState,
   watch: RevisionProbationState,
 ): void {
   const { now } = context;
-  const { clusterHalted, packages: orders } = document.orders;
+  const { clusterHalted, packages: overrides } = clusterState.orders;
   const packages = (watch.packages ??= {});
-  for (const name of document.file!.trial?.packages ?? []) {
+  for (const name of clusterState.file!.trial?.packages ?? []) {
     const known = packages[name];
-    if (clusterHalted || orders[name]?.halted) delete packages[name];
-    else if (isPackageRunningOnOwner(context, document, name)) {
+    if (clusterHalted || overrides[name]?.halted) delete packages[name];
+    else if (isPackageRunningOnOwner(context, clusterState, name)) {
       // Add up the time that the package spent moving, but only the part since the cluster last became healthy.
       const since = watch.wellSince;
       const movedMs = since === null ? 0 : (known?.movedMs ?? 0) + now - Math.max(since, known?.movingSince ?? now);
-      packages[name] = { epoch: document.placements[name]!.epoch, movingSince: null, movedMs };
+      packages[name] = { epoch: clusterState.placements[name]!.epoch, movingSince: null, movedMs };
     } else if (known !== undefined) {
-      known.movingSince = isPlannedMove(document, name, known) ? (known.movingSince ?? now) : null;
+      known.movingSince = isPlannedMove(clusterState, name, known) ? (known.movingSince ?? now) : null;
       if (watch.wellSince === null) known.movedMs = 0;
     }
   }
@@ -37,11 +37,11 @@ export function trackPlannedMoves(
  * Returns whether the package is down because of a planned move. A package that stops running without a new order from
  * the coordinator has failed, whatever the reason for its last move was.
  */
-function isPlannedMove(document: ClusterState, name: string, { epoch }: PackageProbationState): boolean {
-  const placement = document.placements[name];
+function isPlannedMove(clusterState: ClusterState, name: string, { epoch }: PackageProbationState): boolean {
+  const placement = clusterState.placements[name];
   if (placement === undefined || (placement.state === 'run' && compareVersions(placement.epoch, epoch) === 0))
     return false;
-  const [reason] = placementReasons(document, name);
+  const [reason] = placementReasons(clusterState, name);
   return reason !== undefined && causeTraits(reason.cause).kind !== 'failure';
 }
 

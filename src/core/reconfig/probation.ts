@@ -71,9 +71,10 @@ export function coordinateConfigChange(context: ReconfigContext): void {
         hasPassed: false,
         back: null,
       };
-    const document = membership.changeableClusterState(env, membershipState, now);
-    if (document !== null && applied.barred !== undefined) releaseAddressHold(context, election, document, state.watch);
-    else if (document !== null) evaluateProbation(context, document, state.watch);
+    const clusterState = membership.changeableClusterState(env, membershipState, now);
+    if (clusterState !== null && applied.barred !== undefined)
+      releaseAddressHold(context, election, clusterState, state.watch);
+    else if (clusterState !== null) evaluateProbation(context, clusterState, state.watch);
   }
 }
 
@@ -81,13 +82,16 @@ export function coordinateConfigChange(context: ReconfigContext): void {
  * Rule F2: announces a committed revision. A node that learns of it without the matching cluster state loses its lease
  * (rule F3), so live nodes first get a moment to store that state.
  */
-function announceCommitted(context: ReconfigContext, election: CoordinatorState, applied: AppliedRevision): void {
+function announceCommitted(context: ReconfigContext, coordinator: CoordinatorState, applied: AppliedRevision): void {
   const { env, state, now, membership: membershipState } = context;
-  if (election.committed.term !== membershipState.record.term || compareVersions(election.committed, applied.since) < 0)
+  if (
+    coordinator.committed.term !== membershipState.record.term ||
+    compareVersions(coordinator.committed, applied.since) < 0
+  )
     return;
   state.committedAt ??= now;
   const isAwaited = (node: string): boolean =>
-    membershipState.peers[node]?.health === 'alive' && !hasStoredVersion(election, node, applied.since);
+    membershipState.peers[node]?.health === 'alive' && !hasStoredVersion(coordinator, node, applied.since);
   if (otherNodeNames(env).some(isAwaited) && now < state.committedAt + replyTimeoutMs(env)) return;
   state.committedAt = null;
   const { number, since, id, trial } = applied;
@@ -100,24 +104,24 @@ function announceCommitted(context: ReconfigContext, election: CoordinatorState,
  */
 function releaseAddressHold(
   context: ReconfigContext,
-  election: CoordinatorState,
-  document: ClusterState,
+  coordinator: CoordinatorState,
+  clusterState: ClusterState,
   { since }: RevisionProbationState,
 ): void {
   const { env, now, out, membership: membershipState } = context;
-  const isOver = now >= Math.max(election.oldLeasesEnd, since + membership.maxLeaseExpiryMs(env, document));
-  const nodes = new Set([...otherNodeNames(env), ...Object.keys(election.leaseBounds)]);
+  const isOver = now >= Math.max(coordinator.oldLeasesEnd, since + membership.maxLeaseExpiryMs(env, clusterState));
+  const nodes = new Set([...otherNodeNames(env), ...Object.keys(coordinator.leaseBounds)]);
   const isSilent = (node: string): boolean =>
-    hasLeftPreviousConfig(context, node) || now >= latestPossibleLeaseExpiry(election, node);
+    hasLeftPreviousConfig(context, node) || now >= latestPossibleLeaseExpiry(coordinator, node);
   const areAll =
-    now >= election.oldLeasesEnd && hasLeftPreviousConfig(context, env.self.name) && [...nodes].every(isSilent);
+    now >= coordinator.oldLeasesEnd && hasLeftPreviousConfig(context, env.self.name) && [...nodes].every(isSilent);
   if (!isOver && !areAll) return;
-  const file = { ...document.file! };
+  const file = { ...clusterState.file! };
   delete file.barred;
   delete file.restores;
   delete file.restoredFailovers;
-  const orders = withoutFailuresOfRejectedFile(document);
-  const next = withoutRemovedNodes(env, withoutRemovedPackages(env, { ...document, orders, file }));
+  const overrides = withoutFailuresOfRejectedFile(clusterState);
+  const next = withoutRemovedNodes(env, withoutRemovedPackages(env, { ...clusterState, orders: overrides, file }));
   membership.proposeClusterState(env, membershipState, now, next, 'bar-lifted', out);
 }
 
@@ -125,17 +129,17 @@ function releaseAddressHold(
  * Rule F6: forgets the failures that the rejected configuration caused, and enables the packages that they disabled. If
  * that happened with the rollback itself, a node that had not switched yet could run the faulty program again.
  */
-function withoutFailuresOfRejectedFile(document: ClusterState): OperatorOverrides {
-  const { restores = [], restoredFailovers } = document.file!;
+function withoutFailuresOfRejectedFile(clusterState: ClusterState): OperatorOverrides {
+  const { restores = [], restoredFailovers } = clusterState.file!;
   return restores.reduce(
-    (orders, name) =>
-      withPackageOverride(orders, name, {
+    (overrides, name) =>
+      withPackageOverride(overrides, name, {
         failovers: restoredFailovers?.[name]?.failovers,
         probeFailovers: restoredFailovers?.[name]?.probeFailovers,
-        resets: (orders.packages[name]?.resets ?? 0) + 1,
-        ...(isDisabledByFailure({ document }, name) && { enabled: true }),
+        resets: (overrides.packages[name]?.resets ?? 0) + 1,
+        ...(isDisabledByFailure({ clusterState }, name) && { enabled: true }),
       }),
-    document.orders,
+    clusterState.orders,
   );
 }
 
@@ -143,15 +147,15 @@ function withoutFailuresOfRejectedFile(document: ClusterState): OperatorOverride
  * Drops the orders and fence records of removed nodes, so that a node that is later added under the same name starts
  * without them.
  */
-function withoutRemovedNodes({ cluster }: NodeEnvironment, document: ClusterState): ClusterState {
+function withoutRemovedNodes({ cluster }: NodeEnvironment, clusterState: ClusterState): ClusterState {
   const stays = (node: string): boolean => cluster.nodes.some(({ name }) => name === node);
-  const { orders, fences } = document;
+  const { orders: overrides, fences } = clusterState;
   return {
-    ...document,
+    ...clusterState,
     orders: {
-      ...orders,
-      haltedNodes: orders.haltedNodes.filter(stays),
-      removedNodes: orders.removedNodes.filter(stays),
+      ...overrides,
+      haltedNodes: overrides.haltedNodes.filter(stays),
+      removedNodes: overrides.removedNodes.filter(stays),
     },
     ...(fences && { fences: Object.fromEntries(Object.entries(fences).filter(([node]) => stays(node))) }),
   };
@@ -162,12 +166,12 @@ function hasLeftPreviousConfig({ env, state }: ReconfigContext, node: string): b
   return report?.isClear === true && compareRevisions(report.revision, state.file.revision) === 0;
 }
 
-function evaluateProbation(context: ReconfigContext, document: ClusterState, watch: RevisionProbationState): void {
+function evaluateProbation(context: ReconfigContext, clusterState: ClusterState, watch: RevisionProbationState): void {
   const { env, now } = context;
-  const { trial } = document.file!;
-  if (watch.back !== null) return rollBack(context, document, watch.back);
-  trackPlannedMoves(context, document, watch);
-  const problem = trial === undefined ? null : findHealthProblem(context, document, trial, watch);
+  const { trial } = clusterState.file!;
+  if (watch.back !== null) return rollBack(context, clusterState, watch.back);
+  trackPlannedMoves(context, clusterState, watch);
+  const problem = trial === undefined ? null : findHealthProblem(context, clusterState, trial, watch);
   watch.wellSince = problem === null ? (watch.wellSince ?? now) : null;
   if (
     watch.wellSince !== null &&
@@ -175,16 +179,16 @@ function evaluateProbation(context: ReconfigContext, document: ClusterState, wat
   )
     watch.hasPassed = true;
   if (!watch.hasPassed) {
-    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, document))
+    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, clusterState))
       fail(context, watch, problem);
   } else if (trial?.confirmMs !== undefined) {
     if (now - watch.since >= trial.confirmMs) fail(context, watch, 'the new configuration was not confirmed in time');
-  } else finishChange(context, document, watch);
+  } else finishChange(context, clusterState, watch);
 }
 
 function findHealthProblem(
   context: ReconfigContext,
-  document: ClusterState,
+  clusterState: ClusterState,
   trial: NonNullable<AppliedRevision['trial']>,
   watch: RevisionProbationState,
 ): string | null {
@@ -203,16 +207,16 @@ function findHealthProblem(
     if (!hasLeftPreviousConfig(context, node)) return `${node} did not load the new configuration`;
   }
   const { election } = membershipState;
-  if (election.role === 'coordinator' && isSwitchingToQuorum(env, document)) {
+  if (election.role === 'coordinator' && isSwitchingToQuorum(env, clusterState)) {
     const unready = whyQuorumIsNotReady({ env, state: membershipState, now }, election);
     if (unready !== null) return unready;
   }
-  const { clusterHalted, packages: orders } = document.orders;
-  const isWanted = (name: string): boolean => !clusterHalted && !orders[name]?.halted;
+  const { clusterHalted, packages: overrides } = clusterState.orders;
+  const isWanted = (name: string): boolean => !clusterHalted && !overrides[name]?.halted;
   const down = trial.packages.filter(
     (name) =>
       isWanted(name) &&
-      !isPackageRunningOnOwner(context, document, name) &&
+      !isPackageRunningOnOwner(context, clusterState, name) &&
       !isInPlannedMove(watch, name, now, configProbationTimeoutMs(env)),
   );
   return down.length === 0 ? null : `${down.join(', ')} did not run with the new configuration`;
@@ -247,17 +251,17 @@ function fail(context: ReconfigContext, watch: RevisionProbationState, why: stri
  * Ends the configuration change. The cluster state keeps the longer of the old and new lease expiry times until every
  * lease of the previous configuration has expired.
  */
-function finishChange(context: ReconfigContext, document: ClusterState, { since }: RevisionProbationState): void {
+function finishChange(context: ReconfigContext, clusterState: ClusterState, { since }: RevisionProbationState): void {
   const { env, now, out, membership: membershipState } = context;
-  if (now < since + membership.maxLeaseExpiryMs(env, document)) return;
-  const file = { ...document.file! };
+  if (now < since + membership.maxLeaseExpiryMs(env, clusterState)) return;
+  const file = { ...clusterState.file! };
   delete file.before;
   delete file.trial;
   membership.proposeClusterState(
     env,
     membershipState,
     now,
-    { ...document, ...localConfigDigestAndLeaseExpiry(env), file },
+    { ...clusterState, ...localConfigDigestAndLeaseExpiry(env), file },
     'trial-passed',
     out,
   );
@@ -266,36 +270,36 @@ function finishChange(context: ReconfigContext, document: ClusterState, { since 
 /** Rolls back by committing the previous configuration as a new revision, under the same rules as any other change. */
 function rollBack(
   context: ReconfigContext,
-  document: ClusterState,
+  clusterState: ClusterState,
   back: NonNullable<RevisionProbationState['back']>,
 ): void {
   const { env, state, now } = context;
-  const { before, number, trial } = document.file!;
+  const { before, number, trial } = clusterState.file!;
   // Prefer this node's own copy of the previous configuration, because the earlier coordinator and its copy may be
   // gone. The two copies differ at most in comments.
   const own = state.file.fallback === undefined ? undefined : loadConfigText(context, state.file.fallback, []);
   if (own === null) return;
   const id = own?.change?.digest === before!.digest ? state.file.fallback! : before!.id;
   back.validation ??= beginValidation(context, id, false, ROLLBACK_VALIDATION_MS);
-  if (advanceValidation(context, back.validation) === null || !isClusterStateSettled(document)) return;
+  if (advanceValidation(context, back.validation) === null || !isClusterStateSettled(clusterState)) return;
   const change = loadConfigText(context, id, reachablePeers(context))?.change ?? null;
   const refusal =
-    change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
+    change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, clusterState, change);
   if (refusal === null) {
     const { packages, failovers: restoredFailovers = {} } = trial!;
-    const counts = failoverCountsOf(document, packages);
+    const counts = failoverCountsOf(clusterState, packages);
     const restores = packages.filter(
       (name) =>
-        !isPackageRunningOnOwner(context, document, name) || !isDeepEqual(counts[name], restoredFailovers[name]),
+        !isPackageRunningOnOwner(context, clusterState, name) || !isDeepEqual(counts[name], restoredFailovers[name]),
     );
     const origin = { by: env.self.name, cause: 'went-back', why: back.why } as const;
-    return proposeRevision(context, document, id, change!, {
+    return proposeRevision(context, clusterState, id, change!, {
       ...origin,
       ...(restores.length > 0 && { restores, restoredFailovers }),
     });
   }
   // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
-  if (document.restarts !== undefined && now < back.validation.until + 2 * configProbationTimeoutMs(env)) return;
+  if (clusterState.restarts !== undefined && now < back.validation.until + 2 * configProbationTimeoutMs(env)) return;
   raiseAlarm(context, 'file-stays', 'file-stays', { revision: number, why: back.why, refusal });
-  finishChange(context, document, state.watch!);
+  finishChange(context, clusterState, state.watch!);
 }

@@ -230,11 +230,11 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
 export function hasReleasedOldConfigResources(
   env: NodeEnvironment,
   state: TakeoverState,
-  document: ClusterState | null,
+  clusterState: ClusterState | null,
 ): boolean {
   const { gate } = state.floating;
   if (!state.ready || state.former.places.length > 0 || (usesGate(env.cluster) && gate.known === null)) return false;
-  const barred = addressesBlockedByConfigChange(env, document);
+  const barred = addressesBlockedByConfigChange(env, clusterState);
   const addresses = barred.flatMap((address) => findFloatingAddress(env.cluster, address) ?? []);
   return !kernelAddressLookup({ env, state })(addresses) && !barred.some((address) => mayPassGate(gate, address));
 }

@@ -49,7 +49,7 @@ export function status(
   env: NodeEnvironment,
   state: TakeoverState,
   now: Ms,
-  document: ClusterState | null,
+  clusterState: ClusterState | null,
 ): TakeoverStatus {
   return {
     alarms: Object.values(state.alarms),
@@ -66,8 +66,8 @@ export function status(
     ),
     dropped: { ...state.dropped, ...state.announcer.dropped },
     programs: buildProgramStatuses(env, state.programs, now),
-    drains: drainStatuses(env, state.relays, document, now),
-    lastDrains: lastDrainStatuses(state, document, now),
+    drains: drainStatuses(env, state.relays, clusterState, now),
+    lastDrains: lastDrainStatuses(state, clusterState, now),
     gate: gateStatus({ env, state }, now),
   };
 }

@@ -48,7 +48,7 @@ const fromBits = (bits: number): number[] => [...Array(MEMBERS_MAX).keys()].filt
 
 /** Entries of `heard` for which the frame has no room are left out. */
 export function encodeMemberPoll(poll: MemberPoll, envelope: Omit<FrameEnvelope, 'length'>): Uint8Array {
-  const { cluster, destination, source, seal, key } = envelope;
+  const { cluster, destination, source, hmac, key } = envelope;
   const writer = beginFrame(MEMBER_POLL_VERSION, cluster, destination, source, key);
   writer.incarnation(poll.incarnation);
   writer.number(poll.round, 6);
@@ -68,17 +68,17 @@ export function encodeMemberPoll(poll: MemberPoll, envelope: Omit<FrameEnvelope,
   }
   writer.bytes[countAt] = count;
   writer.number((poll.isServing ? FLAG_SERVING : 0) | (poll.isClean ? FLAG_CLEAN : 0), 1);
-  return sealFrame(writer, seal, key);
+  return sealFrame(writer, hmac, key);
 }
 
 /** Decodes a frame that is authenticated by one of `keys`, or returns the reason to drop it. Later versions may append fields. */
 export function decodeMemberPoll(
   bytes: Uint8Array,
   tag: number,
-  seal: HmacFunction,
+  hmac: HmacFunction,
   keys: readonly KeyId[],
 ): MemberPoll | PollDropReason {
-  const opened = authenticateFrame(bytes, MEMBER_POLL_VERSION, tag, seal, keys);
+  const opened = authenticateFrame(bytes, MEMBER_POLL_VERSION, tag, hmac, keys);
   if (typeof opened === 'string') return opened;
   const reader = new FieldReader(bytes, BODY_OFFSET, opened.end);
   const poll: Omit<MemberPoll, 'isServing' | 'isClean'> = {

@@ -204,9 +204,9 @@ class Writer {
     return this;
   }
 
-  enclosure(document: ClusterStateAttachment): this {
-    if (document.how !== 'whole') return this.number(document.how === 'none' ? 0 : 2, 1);
-    return this.number(1, 1).text(document.text);
+  enclosure(attachment: ClusterStateAttachment): this {
+    if (attachment.how !== 'whole') return this.number(attachment.how === 'none' ? 0 : 2, 1);
+    return this.number(1, 1).text(attachment.text);
   }
 
   /** Writes one bit per name, set if the name is in `chosen`. The first name is the highest bit of the first byte. */

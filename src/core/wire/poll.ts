@@ -87,7 +87,7 @@ export function encodePoll(
   cluster: string,
   destination: string,
   source: string,
-  seal: HmacFunction,
+  hmac: HmacFunction,
   key: KeyId,
 ): Uint8Array {
   const writer = beginFrame(POLL_VERSION, cluster, destination, source, key);
@@ -119,7 +119,7 @@ export function encodePoll(
     writer.number(session.heard, 6);
   }
   writeRows(writer, poll, sessions);
-  return sealFrame(writer, seal, key);
+  return sealFrame(writer, hmac, key);
 }
 
 function etherTypeOf(version: number): number {
@@ -147,11 +147,11 @@ export function beginFrame(
 }
 
 /** Completes a frame with its length and HMAC, and pads it with zeros to `paddedLength`. */
-export function sealFrame(writer: FieldWriter, seal: HmacFunction, key: KeyId, paddedLength = 0): Uint8Array {
+export function sealFrame(writer: FieldWriter, hmac: HmacFunction, key: KeyId, paddedLength = 0): Uint8Array {
   const length = writer.at + POLL_HMAC_LENGTH - ETHERNET_HEADER_LENGTH;
   writer.bytes[18] = length >> 8;
   writer.bytes[19] = length & 0xff;
-  writer.bytes.set(seal(writer.bytes.subarray(0, writer.at), key), writer.at);
+  writer.bytes.set(hmac(writer.bytes.subarray(0, writer.at), key), writer.at);
   const end = writer.at + POLL_HMAC_LENGTH;
   const bytes = paddedLength > end ? new Uint8Array(paddedLength) : allocateFromSlab(end);
   bytes.set(writer.bytes.subarray(0, end));
@@ -196,10 +196,10 @@ function sessionIndex(sessions: readonly PollSession[], node: string): number {
 export function decodePoll(
   bytes: Uint8Array,
   tag: number,
-  seal: HmacFunction,
+  hmac: HmacFunction,
   keys: readonly KeyId[],
 ): PollFrame | PollDropReason {
-  const opened = authenticateFrame(bytes, POLL_VERSION, tag, seal, keys);
+  const opened = authenticateFrame(bytes, POLL_VERSION, tag, hmac, keys);
   return typeof opened === 'string' ? opened : readPoll(new FieldReader(bytes, 15, opened.end), opened.end, opened.key);
 }
 
@@ -208,7 +208,7 @@ export function authenticateFrame(
   bytes: Uint8Array,
   version: number,
   tag: number,
-  seal: HmacFunction,
+  hmac: HmacFunction,
   keys: readonly KeyId[],
 ): { key: KeyId; end: number } | PollDropReason {
   if (bytes.length < LENGTH_MIN) return 'poll-short';
@@ -223,7 +223,7 @@ export function authenticateFrame(
   const named = keys.filter((key) => keyHintByte(key) === bytes[17]);
   if (named.length === 0) return 'poll-key';
   const sealed = bytes.subarray(0, end);
-  const key = named.find((key) => constantTimeEqual(seal(sealed, key), bytes.subarray(end, end + POLL_HMAC_LENGTH)));
+  const key = named.find((key) => constantTimeEqual(hmac(sealed, key), bytes.subarray(end, end + POLL_HMAC_LENGTH)));
   return key === undefined ? 'poll-seal' : { key, end };
 }
 

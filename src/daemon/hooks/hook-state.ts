@@ -76,7 +76,7 @@ function findFault(node: ObservedNode, pkg: Package): CausedState | null {
  * silent does not count, because the package may still serve. Nor does anything count while an operator is at work.
  */
 function isCutOff(node: ObservedNode, pkg: Package): boolean {
-  const orders = node.state.membership.record.document?.orders;
-  if (orders?.kept !== undefined || orders?.locks?.[`package ${pkg.name}`] !== undefined) return false;
+  const overrides = node.state.membership.record.document?.orders;
+  if (overrides?.kept !== undefined || overrides?.locks?.[`package ${pkg.name}`] !== undefined) return false;
   return node.healthFor(pkg).hasLostLink;
 }

@@ -13,14 +13,14 @@ import type { PaletteColorName } from '../html/palette.js';
 const NEUTRAL = { tone: 'quiet' } as const;
 
 export function buildNodeLaneGroup(
-  setting: Pick<ScenarioLayout, 'nodes' | 'packages'>,
+  layout: Pick<ScenarioLayout, 'nodes' | 'packages'>,
   node: ScenarioLayout['nodes'][number],
   journal: readonly NodeLogEntry[],
   away: readonly DaemonDowntimePeriod[],
   toneOf: (node: string) => PaletteColorName,
   endMs: Ms,
 ): LaneGroup {
-  const lanes = new NodeLanes(setting, node, toneOf);
+  const lanes = new NodeLanes(layout, node, toneOf);
   const own = journal.filter((entry) => entry.node === node.name);
   const ends = away.filter(({ text }) => text !== 'daemon frozen').map(({ fromMs }) => fromMs);
   for (const entry of own) {
@@ -37,7 +37,7 @@ export function buildNodeLaneGroup(
 }
 
 class NodeLanes {
-  readonly #setting: Pick<ScenarioLayout, 'nodes' | 'packages'>;
+  readonly #layout: Pick<ScenarioLayout, 'nodes' | 'packages'>;
   readonly #node: ScenarioLayout['nodes'][number];
   readonly #toneOf: (node: string) => PaletteColorName;
   /** Maps the label of each chart row to the builder of its bars, in display order. */
@@ -52,16 +52,16 @@ class NodeLanes {
   readonly #alarms = new Map<string, string>();
 
   constructor(
-    setting: Pick<ScenarioLayout, 'nodes' | 'packages'>,
+    layout: Pick<ScenarioLayout, 'nodes' | 'packages'>,
     node: ScenarioLayout['nodes'][number],
     toneOf: (node: string) => PaletteColorName,
   ) {
-    this.#setting = setting;
+    this.#layout = layout;
     this.#node = node;
     this.#toneOf = toneOf;
     for (const { name } of node.nics) this.#tracks.set(name, new LaneSegmentBuilder());
-    const runs = setting.packages.map((one) => `runs ${one.name}`);
-    const hears = setting.nodes.filter((other) => other.name !== node.name).map((other) => `view of ${other.name}`);
+    const runs = layout.packages.map((one) => `runs ${one.name}`);
+    const hears = layout.nodes.filter((other) => other.name !== node.name).map((other) => `view of ${other.name}`);
     this.#clusterViews = ['role', ...runs, ...hears];
     for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms'])
       this.#tracks.set(label, new LaneSegmentBuilder());
@@ -184,7 +184,7 @@ class NodeLanes {
     const { to: state, at } = entry;
     if (state === 'halted' || state === undefined) {
       this.#track(label).set(at, null);
-      const floating = this.#setting.packages.find((one) => one.name === name)?.addresses ?? [];
+      const floating = this.#layout.packages.find((one) => one.name === name)?.addresses ?? [];
       for (const address of floating) this.#carried.delete(address);
     } else if (state === 'running')
       this.#track(label).set(at, {

@@ -47,37 +47,37 @@ const CLIENT = { width: 116, height: 40, gap: 14 };
 const ROW_GAP = 62;
 const WIDTH_MIN = 720;
 
-export function wideLayout(setting: ScenarioLayout): TopologyLayout {
+export function wideLayout(layout: ScenarioLayout): TopologyLayout {
   const above = hubInTheMiddle(
-    setting.switches.filter((one) => !one.private),
-    setting,
+    layout.switches.filter((one) => !one.private),
+    layout,
   );
-  const below = setting.switches.filter((one) => one.private);
-  const guests = setting.clients.length + setting.disks;
-  const widths = setting.nodes.map(({ nics }) => nodeWidth(nics));
+  const below = layout.switches.filter((one) => one.private);
+  const guests = layout.clients.length + layout.disks;
+  const widths = layout.nodes.map(({ nics }) => nodeWidth(nics));
   const gap = 46;
   const rowWidth = widths.reduce((sum, width) => sum + width + gap, -gap);
   const width = Math.max(WIDTH_MIN, rowWidth + 2 * MARGIN, guests * (CLIENT.width + CLIENT.gap) + 2 * MARGIN);
   let y = MARGIN;
   const clientsY = y;
   if (guests > 0) y += CLIENT.height + ROW_GAP - 16;
-  const upper = switchRow(above, width, y, setting);
+  const upper = switchRow(above, width, y, layout);
   if (above.length > 0) y += SWITCH_HEIGHT + ROW_GAP;
-  const nodes = nodeRow(setting, widths, (width - rowWidth) / 2, gap, y);
+  const nodes = nodeRow(layout, widths, (width - rowWidth) / 2, gap, y);
   y += NODE_HEIGHT;
-  const lower = switchRow(below, width, y + ROW_GAP, setting);
+  const lower = switchRow(below, width, y + ROW_GAP, layout);
   if (below.length > 0) y += ROW_GAP + SWITCH_HEIGHT;
   const switches = [...upper, ...lower];
-  const ends = setting.serial.map((name) => nodes.find((node) => node.name === name)!).filter(Boolean);
+  const ends = layout.serial.map((name) => nodes.find((node) => node.name === name)!).filter(Boolean);
   const serial = ends.length < 2 ? null : serialLine(ends[0]!, ends.at(-1)!, y + 22);
   return {
     width,
     height: y + (serial ? 34 : 0) + MARGIN,
     nodes,
     switches,
-    ...guestRow(setting, switches, width, clientsY),
+    ...guestRow(layout, switches, width, clientsY),
     cables: cablesOf(nodes, switches),
-    trunks: trunksOf(setting, switches),
+    trunks: trunksOf(layout, switches),
     serial,
   };
 }
@@ -102,10 +102,10 @@ function switchRow(
   all: ScenarioLayout['switches'],
   width: number,
   y: number,
-  setting: ScenarioLayout,
+  layout: ScenarioLayout,
 ): TopologyLayout['switches'] {
   return all.map(({ name, private: heart }, i) => {
-    const plugs = setting.nodes
+    const plugs = layout.nodes
       .flatMap(({ nics }) => nics.flatMap(({ cables }) => cables))
       .filter((one) => one.switch === name);
     const own = Math.min(Math.max(120, plugs.length * 26 + 20), width / all.length - 40);
@@ -155,7 +155,7 @@ function nicRow(node: string, nics: readonly ScenarioLayoutNic[], box: Box, y: n
 
 /** Places each client above its switch, as far as there is room. */
 function guestRow(
-  setting: ScenarioLayout,
+  layout: ScenarioLayout,
   switches: TopologyLayout['switches'],
   width: number,
   y: number,
@@ -164,13 +164,13 @@ function guestRow(
     const at = switches.find((one) => one.name === name);
     return at ? at.x + at.width / 2 : width / 2;
   };
-  const sorted = [...setting.clients].sort((a, b) => middle(a.switch) - middle(b.switch));
+  const sorted = [...layout.clients].sort((a, b) => middle(a.switch) - middle(b.switch));
   const wanted = sorted.map((client) => {
     const beside = sorted.filter((other) => other.switch === client.switch);
     const at = beside.indexOf(client) - (beside.length - 1) / 2;
     return middle(client.switch) + at * (CLIENT.width + CLIENT.gap) - CLIENT.width / 2;
   });
-  for (let i = 0; i < setting.disks; i++) wanted.push(width);
+  for (let i = 0; i < layout.disks; i++) wanted.push(width);
   const xs = spread(wanted, CLIENT.width + CLIENT.gap, MARGIN, width - MARGIN - CLIENT.width);
   const box = (x: number): Box => ({ x, y, width: CLIENT.width, height: CLIENT.height });
   return {

@@ -14,23 +14,23 @@ const GUEST = { width: 116, height: 40, gap: 12 };
 /** The top of a node's box holds its name and its note. */
 const NODE = { headHeight: 50, gap: 28 };
 
-export function narrowLayout(setting: ScenarioLayout): TopologyLayout {
+export function narrowLayout(layout: ScenarioLayout): TopologyLayout {
   const guestBox = (i: number): Box => ({
     x: COLUMN.x + (COLUMN.width - GUEST.width) / 2,
     y: MARGIN + i * (GUEST.height + GUEST.gap),
     width: GUEST.width,
     height: GUEST.height,
   });
-  const nodesY = guestBox(setting.clients.length + setting.disks).y;
-  const nodes = nodeColumn(setting, nodesY);
+  const nodesY = guestBox(layout.clients.length + layout.disks).y;
+  const nodes = nodeColumn(layout, nodesY);
   const bottom = Math.max(nodesY, ...nodes.map(({ y, height }) => y + height));
   const side = (isPrivate: boolean): ScenarioLayout['switches'] =>
-    setting.switches.filter((one) => one.private === isPrivate);
+    layout.switches.filter((one) => one.private === isPrivate);
   const switches = [
     ...switchColumn(side(false), MARGIN, MARGIN, bottom),
     ...switchColumn(side(true), WIDTH - MARGIN - SWITCH.width, nodesY, bottom),
   ];
-  const clients = setting.clients.map(({ name, arbiter, addresses, switch: at }, i) => {
+  const clients = layout.clients.map(({ name, arbiter, addresses, switch: at }, i) => {
     const box = guestBox(i);
     const home = switches.find((one) => one.name === at);
     const middle = box.y + box.height / 2;
@@ -44,10 +44,10 @@ export function narrowLayout(setting: ScenarioLayout): TopologyLayout {
     nodes,
     switches,
     clients,
-    disks: Array.from({ length: setting.disks }, (_, i) => ({ number: i, ...guestBox(clients.length + i) })),
+    disks: Array.from({ length: layout.disks }, (_, i) => ({ number: i, ...guestBox(clients.length + i) })),
     cables: cablesOf(nodes, switches),
-    trunks: trunksOf(setting, switches),
-    serial: serialLine(nodes.filter(({ name }) => setting.serial.includes(name))),
+    trunks: trunksOf(layout, switches),
+    serial: serialLine(nodes.filter(({ name }) => layout.serial.includes(name))),
   };
 }
 

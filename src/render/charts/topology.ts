@@ -9,7 +9,7 @@ import { narrowLayout } from './topology-narrow-layout.js';
 
 export interface TopologyData {
   title: string;
-  setting: ScenarioLayout;
+  layout: ScenarioLayout;
   /** The marks on the components, keyed by `diagramElementKey`. */
   marks: ReadonlyMap<string, DiagramElementMark>;
   toneOf: (node: string) => PaletteColorName;
@@ -30,7 +30,7 @@ type Point = readonly [number, number];
 
 export function renderTopology(data: TopologyData, form: 'wide' | 'narrow' = 'wide'): Markup {
   const isNarrow = form === 'narrow';
-  const plan = isNarrow ? narrowLayout(data.setting) : wideLayout(data.setting);
+  const plan = isNarrow ? narrowLayout(data.layout) : wideLayout(data.layout);
   const mark = (part: TopologyDiagramElement): DiagramElementMark | undefined =>
     data.marks.get(diagramElementKey(part));
   const badges: Markup[] = [];
@@ -89,8 +89,8 @@ function curve(
   return markup`<path class="${style}" d="M${x} ${y}C${x + bendX} ${y + bend} ${toX - bendX} ${toY - bend} ${toX} ${toY}">${title}</path>`;
 }
 
-function netClassesOf({ node, card }: CableLayout, { setting, netClasses }: TopologyData): string[] {
-  const nics = setting.nodes.find(({ name }) => name === node)?.nics ?? [];
+function netClassesOf({ node, card }: CableLayout, { layout, netClasses }: TopologyData): string[] {
+  const nics = layout.nodes.find(({ name }) => name === node)?.nics ?? [];
   const net = nics.find(({ cables }) => cables.some((cable) => cable.card === card))?.net ?? null;
   return net === null || netClasses === undefined ? [] : [netClasses(net)];
 }

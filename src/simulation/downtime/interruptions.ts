@@ -55,7 +55,7 @@ export class ServiceObservations {
   readonly #addresses: ReturnType<typeof packageAddresses>;
   readonly #probes: Map<string, ClientProbeReport[]>;
   readonly #attempts: Map<string, PortAttemptReport[]>;
-  readonly #holds: Map<string, OwnershipInterval[]>;
+  readonly #ownerships: Map<string, OwnershipInterval[]>;
   readonly #faults: FaultInterval[];
   readonly #programs: ProgramInterval[];
 
@@ -68,7 +68,7 @@ export class ServiceObservations {
     this.#addresses = packageAddresses(scenario);
     this.#probes = groupByAddress(lab.probes().filter(({ client }) => client in scenario.topology.clients));
     this.#attempts = groupByAddress(lab.portAttempts());
-    this.#holds = groupByAddress(lab.ownershipIntervals());
+    this.#ownerships = groupByAddress(lab.ownershipIntervals());
     this.#faults = lab.faultIntervals().filter(({ fault }) => !harmless.some((it) => isDeepStrictEqual(it, fault)));
     this.#programs = lab.programIntervals();
   }
@@ -114,10 +114,10 @@ export class ServiceObservations {
   }
 
   #holdsOf(address: string): OwnershipInterval[] {
-    const holds = this.#holds.get(address) ?? [];
+    const ownerships = this.#ownerships.get(address) ?? [];
     const owner = this.#lab.currentOwner(address);
-    const current = this.#lab.name === 'kernel' ? holds.findLast(({ node }) => node === owner) : undefined;
-    return holds.map((hold) => (hold === current || hold.toMs >= this.#now ? { ...hold, toMs: Infinity } : hold));
+    const current = this.#lab.name === 'kernel' ? ownerships.findLast(({ node }) => node === owner) : undefined;
+    return ownerships.map((hold) => (hold === current || hold.toMs >= this.#now ? { ...hold, toMs: Infinity } : hold));
   }
 
   /** If several nodes have the address, it is served as long as one of them works. */

@@ -6,7 +6,7 @@ import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { chance, pick, shuffled, randomDuration } from './sampling.js';
-import { LONG_FAULT_MS, pickNode as nodeIn } from './fault-kinds.js';
+import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';
 import type { Injection } from './injection.js';
 import { generateLeaderChanges, generateSingleCheckFailures } from './check-faults.js';
 import type { GeneratedCluster } from './topology.js';
@@ -44,7 +44,7 @@ function swizzle(random: Random, { nics }: GeneratedCluster, at: Ms): Injection[
 
 /** Disconnects one node from all its networks at once. It can still reach the shared storage. */
 function loseAllNetworks(random: Random, generated: GeneratedCluster, at: Ms): Injection[] {
-  const node = nodeIn(random, generated);
+  const node = pickNode(random, generated);
   const verb = pick(random, ['cut', 'cut', 'drop both', 'admin-down']);
   const healAfterMs = randomDuration(random, [300, 15_000]);
   const own = generated.nics.filter((nic) => nic.startsWith(`${generated.nodes[0]!}.`));

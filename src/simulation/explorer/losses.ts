@@ -39,7 +39,7 @@ function storedAtArbiter({ arbiter, sharedDisk }: Network): StoredVoterState | n
   if (storageId === undefined) return null;
   return {
     voter: `${ARBITER_VOTER_NAME}/${storageId}`,
-    document: arbiter?.record?.document ?? sharedDisk?.document ?? null,
+    document: arbiter?.record?.document ?? sharedDisk?.clusterState ?? null,
   };
 }
 
@@ -49,10 +49,10 @@ function arbiterAvailability({ arbiter, sharedDisk }: Network, votes: boolean): 
 }
 
 /** Returns whether these voters form a quorum according to the given cluster state. */
-function formsQuorum(kept: readonly (StoredVoterState | null)[], document: ClusterState | null): boolean {
-  if (document === null) return false;
+function formsQuorum(kept: readonly (StoredVoterState | null)[], clusterState: ClusterState | null): boolean {
+  if (clusterState === null) return false;
   const voters = new Set(kept.map((one) => one?.voter));
-  return isQuorum(document.voters, (voter) => voters.has(voter));
+  return isQuorum(clusterState.voters, (voter) => voters.has(voter));
 }
 
 /**
@@ -140,10 +140,10 @@ function nodesSeenByCoordinators({ daemons }: Network, core: readonly string[]):
 function mayBeOutvoted(
   network: Network,
   core: readonly string[],
-  { voters, orders, alone }: ClusterState,
+  { voters, orders: overrides, alone }: ClusterState,
   arbiter: ArbiterAvailability,
 ): boolean {
-  const isEntitled = (name: string): boolean => !orders.removedNodes.includes(name);
+  const isEntitled = (name: string): boolean => !overrides.removedNodes.includes(name);
   const present = voterNames(voters.next).filter((name) => name !== ARBITER_VOTER_NAME && isEntitled(name));
   const views = nodesSeenByCoordinators(network, core).map((visible) => visible.filter(isEntitled));
   return alone !== true && views.some((visible) => wouldSurvivorsLoseMajority(visible, core, present, arbiter));

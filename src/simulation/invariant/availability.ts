@@ -150,8 +150,10 @@ export class AvailabilityInvariant implements Invariant {
       const node = daemons.get(name)!.node;
       const isAwake = this.#facts.host(name).awakeSince <= since && node !== null && node !== undefined;
       if (!isAwake || node.cluster.digest !== this.#facts.cluster.digest) return false;
-      const { document } = node.state.membership.record;
-      return node.keys.join() === keys && document?.restarts === undefined && hasNoBlockingOrders(document?.orders);
+      const { document: clusterState } = node.state.membership.record;
+      return (
+        node.keys.join() === keys && clusterState?.restarts === undefined && hasNoBlockingOrders(clusterState?.orders)
+      );
     });
   }
 
@@ -200,9 +202,9 @@ export class AvailabilityInvariant implements Invariant {
   }
 }
 
-function hasNoBlockingOrders(orders: OperatorOverrides | undefined): boolean {
-  if (orders === undefined || orders.locks || orders.kept) return false;
-  const { clusterHalted, haltedNodes, removedNodes, packages } = orders;
+function hasNoBlockingOrders(overrides: OperatorOverrides | undefined): boolean {
+  if (overrides === undefined || overrides.locks || overrides.kept) return false;
+  const { clusterHalted, haltedNodes, removedNodes, packages } = overrides;
   // Only stopped or disabled packages are excused. An operator's request for a particular node is ignored, because it
   // is no reason for a package to be down.
   const mayRun = Object.values(packages).every(({ enabled, halted }) => enabled !== false && halted !== true);

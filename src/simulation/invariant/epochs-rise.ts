@@ -44,13 +44,13 @@ export class MonotonicEpochInvariant implements Invariant {
    * because a node logs every change of a package's state.
    */
   journalled({ event, node, package: name = '', to, cause }: NodeEvent, machine: Node): void {
-    const { document } = machine.state.membership.record;
-    const version = document?.version ?? BLANK_VERSION;
+    const { document: clusterState } = machine.state.membership.record;
+    const version = clusterState?.version ?? BLANK_VERSION;
     if (event === 'formed' && cause === 'forced') {
       this.#forcedVersion = version;
       // A force discards the history of an earlier force that the node has missed.
       for (const [it, epoch] of this.#newest)
-        if (isAfterForce(epoch, document!.placements[it]?.epoch ?? epoch)) this.#newest.delete(it);
+        if (isAfterForce(epoch, clusterState!.placements[it]?.epoch ?? epoch)) this.#newest.delete(it);
     }
     if (event !== 'package' || this.#facts.cluster.quorum === 'none') return;
     const { state, epoch } = machine.state.jobs[name] ?? { state: 'halted', epoch: null };

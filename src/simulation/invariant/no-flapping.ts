@@ -13,8 +13,8 @@ const SLACK = 0.99;
  * when an operator runs `package reset-failed` for the package.
  */
 export function failoverCountResetKey({ node, package: name = '' }: NodeEvent, { state }: Node): string {
-  const { document } = state.membership.record;
-  return `${node} ${document?.version.term} ${document?.orders.packages[name]?.resets ?? 0}`;
+  const { document: clusterState } = state.membership.record;
+  return `${node} ${clusterState?.version.term} ${clusterState?.orders.packages[name]?.resets ?? 0}`;
 }
 
 /**

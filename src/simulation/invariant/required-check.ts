@@ -108,8 +108,10 @@ export class RequiredCheckInvariant implements Invariant {
   }
 
   #obeysChecks(node: string): boolean {
-    const document = this.#lab.network.daemons.get(node)!.node?.state.membership.record.document;
-    return this.#hasFirstFile(node) && !document?.orders.locks && !document?.orders.kept && !document?.restarts;
+    const clusterState = this.#lab.network.daemons.get(node)!.node?.state.membership.record.document;
+    return (
+      this.#hasFirstFile(node) && !clusterState?.orders.locks && !clusterState?.orders.kept && !clusterState?.restarts
+    );
   }
 
   /** Returns whether the node still runs the initial configuration. A different file may have different checks. */

@@ -28,10 +28,10 @@ export class RevisionStoredByQuorumInvariant implements Invariant {
       if (action.kind === 'store') this.#note(node, (action.record as { document: ClusterState | null }).document);
   }
 
-  #note(node: string, document: ClusterState | null): void {
-    if (document?.file === undefined) return;
-    const { file } = document;
-    const voters = document.voters.next;
+  #note(node: string, clusterState: ClusterState | null): void {
+    if (clusterState?.file === undefined) return;
+    const { file } = clusterState;
+    const voters = clusterState.voters.next;
     const known = this.#stored.get(keyOf(file)) ?? { nodes: new Set<string>(), enough: Infinity };
     const majority = Math.floor(voters.length / 2) + 1;
     known.nodes.add(node);

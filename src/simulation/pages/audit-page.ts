@@ -26,17 +26,29 @@ import { describeUnjudged } from '../what-if/acceptance/wording.js';
 
 /** Returns the audit report as one self-contained HTML page. */
 export function renderAuditReport(audit: AuditResult & { verdict?: AuditVerdict }): string {
-  const { cluster, from, node, setting, findings, singles, doubles, cautions, assumed, trouble, tried, unjudged } =
-    audit;
+  const {
+    cluster,
+    from,
+    node,
+    setting: layout,
+    findings,
+    singles,
+    doubles,
+    cautions,
+    assumed,
+    trouble,
+    tried,
+    unjudged,
+  } = audit;
   const summary = audit.verdict ? summarizeVerdict(audit.verdict) : null;
-  const names = setting.nodes.map(({ name }) => name);
+  const names = layout.nodes.map(({ name }) => name);
   const survived = singles
-    .filter((trial) => !revealsSinglePointOfFailure(trial) && servicesLostIn(trial).length === 0)
+    .filter((caseResult) => !revealsSinglePointOfFailure(caseResult) && servicesLostIn(caseResult).length === 0)
     .flatMap(({ effects }) => effects.map(({ downtimeMs }) => downtimeMs));
   const longest = Math.max(0, ...survived);
   const drawing = renderTopology({
     title: `Topology of cluster ${cluster}, with its single points of failure`,
-    setting,
+    layout,
     marks: auditTopologyDiagramMarks(audit),
     toneOf: (name) => colorNameForNode(names, name),
     notes: {},
@@ -104,7 +116,7 @@ const LEGEND = markup`<figcaption>A red component with a square badge is a singl
 
 /** Returns the marks for the topology diagram, keyed by `diagramElementKey`. */
 export function auditTopologyDiagramMarks({
-  setting,
+  setting: layout,
   findings,
   singles,
   down,
@@ -113,10 +125,12 @@ export function auditTopologyDiagramMarks({
   for (const key of down.flatMap((fault) => diagramElementsAffectedBy(parseFault(fault))).map(diagramElementKey))
     marks.set(key, { state: 'broken', badges: ['down'], text: 'this component is down now' });
   findings.forEach(({ kind, name, text, faults }, i) => {
-    const shown = singles.filter((trial) => faults.includes(trial.faults.join(', '))).flatMap(({ parts }) => parts);
+    const shown = singles
+      .filter((caseResult) => faults.includes(caseResult.faults.join(', ')))
+      .flatMap(({ parts }) => parts);
     const itself = shown.find((one) => one.kind === kind && one.name === name);
     // A finding about the cluster as a whole is marked on every component whose failure reveals it.
-    const drawn = (itself ? [itself] : shown).flatMap((part) => toDiagramParts(setting, part));
+    const drawn = (itself ? [itself] : shown).flatMap((part) => toDiagramParts(layout, part));
     for (const key of new Set(drawn.map(diagramElementKey))) {
       const before = marks.get(key);
       const description = `${i + 1}: ${text}`;
@@ -129,7 +143,7 @@ export function auditTopologyDiagramMarks({
   });
   const downtimes = new Map<string, number>();
   for (const { parts, effects } of singles)
-    for (const key of parts.flatMap((part) => toDiagramParts(setting, part)).map(diagramElementKey))
+    for (const key of parts.flatMap((part) => toDiagramParts(layout, part)).map(diagramElementKey))
       downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ downtimeMs }) => downtimeMs)));
   for (const [key, ms] of downtimes)
     if (ms > 0 && !marks.has(key))
@@ -146,14 +160,14 @@ export function auditTopologyDiagramMarks({
  * node, and a network as its switches.
  */
 function toDiagramParts(
-  setting: ScenarioLayout,
+  layout: ScenarioLayout,
   { kind, name, node }: AuditCaseResult['parts'][number],
 ): TopologyDiagramElement[] {
   switch (kind) {
     case 'NIC':
       return [{ kind: 'nic', node: node ?? '', nic: name.slice((node ?? '').length + 1) }];
     case 'card':
-      return setting.nodes
+      return layout.nodes
         .filter((one) => one.name === node)
         .flatMap(({ nics }) => nics.filter((nic) => `${node}.${physicalNicName(nic.name)}` === name))
         .map((nic) => ({ kind: 'nic', node: node!, nic: nic.name }));
@@ -162,15 +176,15 @@ function toDiagramParts(
     case 'routing daemon':
       return [{ kind: 'node', name }];
     case 'switch':
-      return setting.switches.filter((one) => one.name.split('/')[0] === name).map((one) => ({ kind, name: one.name }));
+      return layout.switches.filter((one) => one.name.split('/')[0] === name).map((one) => ({ kind, name: one.name }));
     case 'trunk':
-      return setting.trunks
+      return layout.trunks
         .filter((one) => one.ends.map((end) => end.split('/')[0]).join('-') === name)
         .map((one) => ({ kind, name: one.name }));
     case 'net':
-      return switchesOfNet(setting, name).map((one) => ({ kind: 'switch', name: one }));
+      return switchesOfNet(layout, name).map((one) => ({ kind: 'switch', name: one }));
     case 'target':
-      return setting.clients
+      return layout.clients
         .filter(({ addresses }) => addresses.includes(name))
         .map((one) => ({ kind: 'client', name: one.name }));
     case 'arbiter':
@@ -197,22 +211,22 @@ function findingTable({ findings }: AuditResult): Markup {
   return renderTable('Single points of failure', columns, rows);
 }
 
-function trialTable(trials: readonly AuditCaseResult[]): Markup {
+function trialTable(caseResults: readonly AuditCaseResult[]): Markup {
   const columns = [
     { title: 'fault' },
     { title: 'affected' },
     { title: 'downtime', number: true },
     { title: 'active node afterwards' },
   ];
-  return renderTable('Faults', columns, trials.map(trialRow));
+  return renderTable('Faults', columns, caseResults.map(trialRow));
 }
 
 function doublesTable(doubles: readonly AuditCaseResult[]): Markup {
   return doubles.length === 0 ? markup`<p>None.</p>` : trialTable(doubles);
 }
 
-function trialRow(trial: AuditCaseResult): Markup {
-  const { faults, effects, twoHolders } = trial;
+function trialRow(caseResult: AuditCaseResult): Markup {
+  const { faults, effects, twoHolders } = caseResult;
   const downtimes = effects.filter(({ ms, before, after }) => ms > 0 || before !== after);
   const lines = (content: (effect: FailureEffect) => MarkupContent): MarkupContent =>
     downtimes.map((one) => markup`<div>${content(one)}</div>`);

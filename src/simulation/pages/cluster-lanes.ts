@@ -11,15 +11,20 @@ import { describeDowntimePeriod } from '../downtime/wording.js';
 const ADDRESSES_MAX = 10;
 
 export function ownerLanes(
-  { setting, holds, twoHolders, endedAt }: Pick<ScenarioReport, 'setting' | 'holds' | 'twoHolders' | 'endedAt'>,
+  {
+    setting: layout,
+    holds: ownerships,
+    twoHolders,
+    endedAt,
+  }: Pick<ScenarioReport, 'setting' | 'holds' | 'twoHolders' | 'endedAt'>,
   toneOf: (node: string) => PaletteColorName,
   knownToMs: Ms = endedAt,
 ): TimelineLane[] {
-  const all = setting.packages.flatMap(({ name, addresses }) => addresses.map((address) => ({ name, address })));
+  const all = layout.packages.flatMap(({ name, addresses }) => addresses.map((address) => ({ name, address })));
   const few = all.length <= ADDRESSES_MAX;
   const shown = few ? all : all.filter(({ name }, i) => all.findIndex((one) => one.name === name) === i);
   return shown.map(({ name, address }) => {
-    const segments = holds
+    const segments = ownerships
       .filter((hold) => hold.address === address)
       .map(({ node, fromMs, toMs }): LaneSegment => {
         const detail = `${node} answered for ${address}`;
@@ -36,7 +41,7 @@ export function ownerLanes(
     }
     const others = few
       ? ''
-      : `, representing the package's other ${setting.packages.find((one) => one.name === name)!.addresses.length - 1} addresses too`;
+      : `, representing the package's other ${layout.packages.find((one) => one.name === name)!.addresses.length - 1} addresses too`;
     return {
       label: `${name} ${address}`,
       detail: `the node that answered for virtual IP ${address} of package ${name}${others}`,

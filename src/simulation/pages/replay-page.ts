@@ -27,16 +27,16 @@ import { renderTopology } from '../../render/charts/topology.js';
 
 /** Returns the replay report as one self-contained HTML page. */
 export function renderReplayReport(report: ReplayReport): string {
-  const { cluster, setting, holds, endedAt, clock } = report;
+  const { cluster, setting: layout, holds: ownerships, endedAt, clock } = report;
   const away = unrecordedPeriods(report);
   const commands = commandsOf(report);
   const timeline = timelineOf(report, commands);
-  const overlaps = findOwnerOverlaps(holds, clock.uncertaintyMs);
+  const overlaps = findOwnerOverlaps(ownerships, clock.uncertaintyMs);
   const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-  const twoHolders = setting.packages.length === 0 ? null : { totalMs, overlaps };
+  const twoHolders = layout.packages.length === 0 ? null : { totalMs, overlaps };
   const initialLines = linesOf(report.standing);
   const drawn = buildLanes(
-    { setting, timeline: [...initialLines, ...timeline], holds, outages: [], twoHolders, endedAt },
+    { setting: layout, timeline: [...initialLines, ...timeline], holds: ownerships, outages: [], twoHolders, endedAt },
     away,
     report.simulatedToMs,
   );
@@ -46,7 +46,7 @@ export function renderReplayReport(report: ReplayReport): string {
   const changes = changesOf(lanes, commands);
   const drawing = renderTopology({
     title: `Topology of cluster ${cluster}, with the components that failed`,
-    setting,
+    layout,
     marks: marksOf(lanes, away, changes, report),
     toneOf: lanes.toneOf,
     notes: notesOf(report),
@@ -94,8 +94,8 @@ const CHART_LEGEND = markup`<figcaption>A node counts as answering for a virtual
 const END_TOLERANCE_MS: Ms = 1000;
 
 /** Returns the periods before, between and after a node's runs for which it has no recording. */
-function unrecordedPeriods({ runs, setting, endedAt }: ReplayReport): DaemonDowntimePeriod[] {
-  return setting.nodes.flatMap(({ name: node }) => {
+function unrecordedPeriods({ runs, setting: layout, endedAt }: ReplayReport): DaemonDowntimePeriod[] {
+  return layout.nodes.flatMap(({ name: node }) => {
     const own = runs.filter((run) => run.node === node).sort((a, b) => a.fromMs - b.fromMs);
     const ends = [0, ...own.map(({ toMs }) => toMs)];
     const starts = [...own.map(({ fromMs }) => fromMs), endedAt];
@@ -167,10 +167,10 @@ function marksOf(
 }
 
 /** Returns a note for each node that lists the packages that it runs at the end. */
-function notesOf({ holds, setting, endedAt }: ReplayReport): Record<string, string> {
+function notesOf({ holds: ownerships, setting: layout, endedAt }: ReplayReport): Record<string, string> {
   const notes: Record<string, string> = {};
-  for (const { name, addresses } of setting.packages)
-    for (const { node } of holds.filter(({ address, toMs }) => address === addresses[0] && toMs === endedAt))
+  for (const { name, addresses } of layout.packages)
+    for (const { node } of ownerships.filter(({ address, toMs }) => address === addresses[0] && toMs === endedAt))
       notes[node] = `${notes[node] === undefined ? 'runs' : `${notes[node]},`} ${name}`;
   return notes;
 }

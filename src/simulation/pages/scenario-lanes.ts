@@ -49,9 +49,9 @@ export function buildLanes(
   away: readonly DaemonDowntimePeriod[],
   holdsKnownToMs: Ms = input.endedAt,
 ): ChartLanes {
-  const { setting, endedAt } = input;
+  const { setting: layout, endedAt } = input;
   const journal = journalOf(input);
-  const names = setting.nodes.map(({ name }) => name);
+  const names = layout.nodes.map(({ name }) => name);
   const toneOf = (node: string): PaletteColorName => colorNameForNode(names, node);
   const earliest = journal.reduce((first, { at }) => Math.min(first, at), 0);
   const cluster = [coordinatorLane(journal, away, toneOf, endedAt), votersLane(journal, endedAt)];
@@ -60,9 +60,9 @@ export function buildLanes(
     { title: 'Downtime', lanes: downtimeLanes(input.downtime ?? []), away: [] },
     { title: 'Ping gaps', lanes: outageLanes(input.outages), away: [] },
     { title: 'Cluster', lanes: cluster.filter(({ segments }) => segments.length > 0), away: [] },
-    ...setting.nodes.map((node) =>
+    ...layout.nodes.map((node) =>
       buildNodeLaneGroup(
-        setting,
+        layout,
         node,
         journal,
         away.filter((absence) => absence.node === node.name),

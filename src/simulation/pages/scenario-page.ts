@@ -21,11 +21,11 @@ type Act = ScenarioReport['acts'][number];
 
 /** Returns the scenario report as one self-contained HTML page. */
 export function renderScenarioReport(report: ScenarioReport): string {
-  const { title, scenario, lab, verdict, reason, failures, setting } = report;
+  const { title, scenario, lab, verdict, reason, failures, setting: layout } = report;
   const lanes = buildScenarioLanes(report);
   const drawing = renderTopology({
     title: `Topology of scenario ${scenario}, with the injected faults`,
-    setting,
+    layout,
     marks: buildFaultMarks(lanes.strokes),
     toneOf: lanes.toneOf,
     notes: notesOf(report),
@@ -67,7 +67,7 @@ const TONE_OF_VERDICT: Record<ScenarioReport['verdict'], PaletteColorName> = {
 };
 
 function factsOf(report: ScenarioReport): SummaryFact[] {
-  const { scenario, verdict, downtime, outages, holds, twoHolders, judged, endedAt, acts } = report;
+  const { scenario, verdict, downtime, outages, holds: ownerships, twoHolders, judged, endedAt, acts } = report;
   // A what-if prediction has no expectations, so it has no pass or fail result.
   const facts: SummaryFact[] =
     scenario === WHAT_IF_SCENARIO_NAME ? [] : [{ name: 'result', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
@@ -84,7 +84,7 @@ function factsOf(report: ScenarioReport): SummaryFact[] {
   );
   if (judged.length > 0) facts.push({ name: 'expectations met', value: `${met} of ${judged.length}` });
   // Count only virtual IPs if there are any, because a dead node's own address is always down with it.
-  const virtual = outages.filter(({ address }) => holds.some((one) => one.address === address));
+  const virtual = outages.filter(({ address }) => ownerships.some((one) => one.address === address));
   if (outages.length > 0)
     facts.push({ name: 'longest ping gap', value: longestPingGapLabel(virtual.length > 0 ? virtual : outages) });
   if (twoHolders)

@@ -56,7 +56,7 @@ export class RecordingPlayer {
     this.tape = tape;
     const { start } = tape;
     this.#at = start.at;
-    const seal: HmacFunction = () => {
+    const hmac: HmacFunction = () => {
       const recorded = this.#seals.shift();
       // Return a dummy authentication tag if the recording has no more. A state machine that requests more tags than
       // were recorded has already diverged.
@@ -77,7 +77,7 @@ export class RecordingPlayer {
       },
     };
     try {
-      const options = { ...start, seal, cipher, wording: ENGLISH };
+      const options = { ...start, seal: hmac, cipher, wording: ENGLISH };
       this.machine = new Node(options, start.at, start.state ? migrateRecordedState(start.state, options) : undefined);
     } catch (error) {
       throw new RecordingError(`${tape.path}: ${error instanceof Error ? error.message : String(error)}`);

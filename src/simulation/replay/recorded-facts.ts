@@ -26,7 +26,7 @@ export class RecordedClusterFacts implements ClusterFacts {
   readonly nodes: readonly string[];
   readonly floating: readonly string[];
   readonly invariants: InvariantSet;
-  readonly holds: RecordedAddressOwnership;
+  readonly ownership: RecordedAddressOwnership;
   /** The nodes whose recording has ended. */
   readonly ended = new Set<string>();
   readonly #hosts = new Map<string, RecordedHost>();
@@ -48,7 +48,7 @@ export class RecordedClusterFacts implements ClusterFacts {
     this.floating = [...new Set(clusters.flatMap(floatingAddressIds))];
     for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(usesGate(this.cluster), () => this.#now));
     this.invariants = new InvariantSet(this, allInvariants(this, options));
-    this.holds = new RecordedAddressOwnership(this, from);
+    this.ownership = new RecordedAddressOwnership(this, from);
   }
 
   now(): Ms {
@@ -165,7 +165,7 @@ export class RecordedClusterFacts implements ClusterFacts {
 
   #changed(node: string): void {
     if (this.host(node).isObserved) this.invariants.changed(new Set([node]));
-    this.holds.update();
+    this.ownership.update();
   }
 }
 

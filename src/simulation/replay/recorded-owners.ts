@@ -65,9 +65,9 @@ export class RecordedAddressOwnership {
 }
 
 /** Returns the periods in which two nodes owned one address for longer than the uncertainty between their clocks. */
-export function findOwnerOverlaps(holds: readonly OwnershipInterval[], uncertaintyMs: Ms): SplitBrainInterval[] {
-  return holds.flatMap((hold, i) =>
-    holds.slice(i + 1).flatMap((other) => {
+export function findOwnerOverlaps(ownerships: readonly OwnershipInterval[], uncertaintyMs: Ms): SplitBrainInterval[] {
+  return ownerships.flatMap((hold, i) =>
+    ownerships.slice(i + 1).flatMap((other) => {
       const [fromMs, toMs] = [Math.max(hold.fromMs, other.fromMs), Math.min(hold.toMs, other.toMs)];
       if (hold.address !== other.address || hold.node === other.node || toMs - fromMs <= uncertaintyMs) return [];
       return [{ address: hold.address, nodes: [hold.node, other.node], fromMs, toMs }];

@@ -284,7 +284,7 @@ class Replay {
       standing: this.#initialState,
       runs: [...this.#runs.values()],
       asked: this.#asked,
-      holds: this.#scene.holds.all(),
+      holds: this.#scene.ownership.all(),
       setting: layoutFromConfig(this.#scene.cluster),
       endedAt: Math.max(this.#endedAt, simulatedToMs),
       simulatedToMs,

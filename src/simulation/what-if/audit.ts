@@ -85,9 +85,9 @@ export function createCaseSimulator({ jobs, onTried, signal }: Omit<AuditOptions
     all += cases.length;
     onTried?.(done, all);
     const onTrial = (): void => onTried?.(++done, all);
-    const trials = await runAuditCases(situation, cases, { jobs, onTrial, ...(signal && { signal }) });
-    for (const { faults, broken } of trials) if (broken !== undefined) throw new SimulationError(faults, broken);
-    for (const [i, trial] of trials.entries()) known.set(keyOf(cases[i]!), trial);
+    const caseResults = await runAuditCases(situation, cases, { jobs, onTrial, ...(signal && { signal }) });
+    for (const { faults, broken } of caseResults) if (broken !== undefined) throw new SimulationError(faults, broken);
+    for (const [i, caseResult] of caseResults.entries()) known.set(keyOf(cases[i]!), caseResult);
     return wanted.map((it) => known.get(keyOf(it))!);
   };
 }
@@ -128,7 +128,7 @@ export async function runCompleteAudit(
     unjudged: findUntestedPackages(situation, singles),
     cautions: collectAuditWarnings(situation, singles),
     singles: [...singles].sort((a, b) => severity(b) - severity(a)),
-    doubles: double ? pairs.filter((trial) => isWorseThanSingles(trial, singles)) : null,
+    doubles: double ? pairs.filter((caseResult) => isWorseThanSingles(caseResult, singles)) : null,
     tried: singles.length + pairs.length,
     trouble: [...new Set([...singles, ...pairs].flatMap(({ trouble }) => trouble))],
     setting: describeScenarioLayout(scenario),
@@ -142,8 +142,8 @@ function singleFaults(parts: readonly FailableComponent[]): AuditCase[] {
 }
 
 /** Maps each package or address that was served before the faults to its node. */
-export function holdersIn(trials: readonly AuditCaseResult[]): Record<string, string> {
-  const effects = trials.flatMap((trial) => trial.effects);
+export function holdersIn(caseResults: readonly AuditCaseResult[]): Record<string, string> {
+  const effects = caseResults.flatMap((caseResult) => caseResult.effects);
   return Object.fromEntries(effects.flatMap(({ subject, before }) => (before === null ? [] : [[subject, before]])));
 }
 
@@ -175,9 +175,9 @@ function buildFaultPairs(parts: readonly FailableComponent[]): AuditCase[] {
 }
 
 /** Returns a sort key that ranks harmful cases first, and then longer outages. */
-function severity(trial: AuditCaseResult): number {
-  const longest = Math.max(0, ...trial.effects.map(({ downtimeMs }) => downtimeMs));
-  return (revealsSinglePointOfFailure(trial) ? 1e9 : 0) + longest;
+function severity(caseResult: AuditCaseResult): number {
+  const longest = Math.max(0, ...caseResult.effects.map(({ downtimeMs }) => downtimeMs));
+  return (revealsSinglePointOfFailure(caseResult) ? 1e9 : 0) + longest;
 }
 
 /** Returns whether the pair takes something down that neither component takes down alone, in any of its failure modes. */

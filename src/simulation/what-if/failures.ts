@@ -51,8 +51,8 @@ export function reproduceFailoverCountsInLab(lab: ScenarioTestEnvironment, { dev
       const record = node?.state.membership.record;
       if (!record?.document) continue;
       // A simulation may rewrite the record, which no stage of the node can.
-      const orders = withPackageOverride(record.document.orders, name, { failovers });
-      Object.assign(record, { document: { ...record.document, orders } });
+      const overrides = withPackageOverride(record.document.orders, name, { failovers });
+      Object.assign(record, { document: { ...record.document, orders: overrides } });
     }
   }
   return [];

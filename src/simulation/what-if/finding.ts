@@ -33,21 +33,21 @@ export function findSinglePointsOfFailure(
 }
 
 /** Returns whether the simulated case reveals a single point of failure. A failed service is judged only by a limit or a comparison. */
-export function revealsSinglePointOfFailure(trial: AuditCaseResult): boolean {
-  return !isServiceFault(trial) && (servicesLostIn(trial).length > 0 || trial.twoHolders.length > 0);
+export function revealsSinglePointOfFailure(caseResult: AuditCaseResult): boolean {
+  return !isServiceFault(caseResult) && (servicesLostIn(caseResult).length > 0 || caseResult.twoHolders.length > 0);
 }
 
 function servicesLost(situation: WhatIfSituation, singles: readonly AuditCaseResult[]): AuditFinding[] {
   const byPart = new Map<string, AuditCaseResult[]>();
-  for (const trial of singles) {
-    if (!revealsSinglePointOfFailure(trial)) continue;
-    const [{ kind, name }] = trial.parts as [AuditCaseResult['parts'][number]];
-    byPart.set(`${kind} ${name}`, [...(byPart.get(`${kind} ${name}`) ?? []), trial]);
+  for (const caseResult of singles) {
+    if (!revealsSinglePointOfFailure(caseResult)) continue;
+    const [{ kind, name }] = caseResult.parts as [AuditCaseResult['parts'][number]];
+    byPart.set(`${kind} ${name}`, [...(byPart.get(`${kind} ${name}`) ?? []), caseResult]);
   }
-  return [...byPart.values()].map((trials) => {
-    const [part] = trials[0]!.parts as [AuditCaseResult['parts'][number]];
-    const subjects = [...new Set(trials.flatMap(servicesLostIn))];
-    const twice = trials.flatMap(({ twoHolders }) => twoHolders);
+  return [...byPart.values()].map((caseResults) => {
+    const [part] = caseResults[0]!.parts as [AuditCaseResult['parts'][number]];
+    const subjects = [...new Set(caseResults.flatMap(servicesLostIn))];
+    const twice = caseResults.flatMap(({ twoHolders }) => twoHolders);
     const [first] = twice;
     const lost = subjects.length > 0 ? `${subjects.join(', ')} ${subjects.length === 1 ? 'stays' : 'stay'} down` : '';
     const both = first ? `${first.nodes.join(' and ')} both answer for ${first.address} (split brain)` : '';
@@ -55,9 +55,9 @@ function servicesLost(situation: WhatIfSituation, singles: readonly AuditCaseRes
       kind: part.kind,
       name: part.name,
       text: `If ${componentLabel(part)} fails, ${[lost, both].filter(Boolean).join(', and ')}.`,
-      faults: trials.map(({ faults }) => faults.join(', ')),
+      faults: caseResults.map(({ faults }) => faults.join(', ')),
       subjects,
-      cure: both && !lost ? splitBrainFix(situation.cluster) : suggestFix(situation, part, trials),
+      cure: both && !lost ? splitBrainFix(situation.cluster) : suggestFix(situation, part, caseResults),
     };
   });
 }
@@ -103,15 +103,15 @@ function splitBrainFix(cluster: Cluster): string {
 function suggestFix(
   situation: WhatIfSituation,
   part: AuditCaseResult['parts'][number],
-  trials: readonly AuditCaseResult[],
+  caseResults: readonly AuditCaseResult[],
 ): string {
   const { cluster, wiring, deviations } = situation;
   if (
     deviations.providerFailing &&
-    packagesUsingProvider(cluster).some(({ name }) => trials.flatMap(servicesLostIn).includes(name))
+    packagesUsingProvider(cluster).some(({ name }) => caseResults.flatMap(servicesLostIn).includes(name))
   )
     return PROVIDER_FIX;
-  const dead = trials.flatMap(({ effects }) => effects).find(({ onDeadService }) => onDeadService);
+  const dead = caseResults.flatMap(({ effects }) => effects).find(({ onDeadService }) => onDeadService);
   if (dead) return `Repair ${dead.after!}, where the service of package ${dead.subject} has failed.`;
   const routedFix = routedNetFix(situation, part);
   if (routedFix !== null) return routedFix;
@@ -142,7 +142,7 @@ function suggestFix(
     case 'node':
     case 'daemon': {
       if (cluster.nodes.length === 1) return 'Add a second node, and put the service in a package with a virtual IP.';
-      const lost = new Set(trials.flatMap(servicesLostIn));
+      const lost = new Set(caseResults.flatMap(servicesLostIn));
       return currentStateFix(situation, lost) ?? packagesFix(cluster, lost);
     }
     case 'arbiter':
@@ -280,14 +280,14 @@ function heartbeatFindings(
   const finding = (
     text: string,
     cure: string,
-    trials: readonly AuditCaseResult[] = [],
+    caseResults: readonly AuditCaseResult[] = [],
     nets = privates,
   ): AuditFinding[] => [
     {
       kind: 'heartbeat',
       name: nets.join(', '),
       text,
-      faults: trials.map(({ faults }) => faults.join(', ')),
+      faults: caseResults.map(({ faults }) => faults.join(', ')),
       subjects: [],
       cure,
     },

@@ -7,7 +7,7 @@ import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case
 
 export interface AuditRunOptions {
   jobs: number;
-  onTrial?: (trial: AuditCaseResult) => void;
+  onTrial?: (caseResult: AuditCaseResult) => void;
   signal?: AbortSignal;
 }
 
@@ -19,7 +19,7 @@ interface WorkerTask {
 
 interface Answer {
   place: number;
-  trial: AuditCaseResult;
+  caseResult: AuditCaseResult;
 }
 
 const JOB = 'baton-audit-job';
@@ -31,10 +31,10 @@ export async function runAuditCases(
   options: AuditRunOptions,
 ): Promise<AuditCaseResult[]> {
   const { jobs, onTrial, signal } = options;
-  const trials: AuditCaseResult[] = [];
-  const recordResult = ({ place, trial }: Answer): void => {
-    trials[place] = trial;
-    onTrial?.(trial);
+  const caseResults: AuditCaseResult[] = [];
+  const recordResult = ({ place, caseResult }: Answer): void => {
+    caseResults[place] = caseResult;
+    onTrial?.(caseResult);
   };
   let place = 0;
   const next = (): WorkerTask | null => {
@@ -58,11 +58,11 @@ export async function runAuditCases(
       await setImmediate();
     }
   signal?.throwIfAborted();
-  return trials;
+  return caseResults;
 }
 
 async function runTask({ place, situation, order }: WorkerTask): Promise<Answer> {
-  return { place, trial: await runAuditCase(situation, order) };
+  return { place, caseResult: await runAuditCase(situation, order) };
 }
 
 serveWorkerTasks(JOB, runTask);

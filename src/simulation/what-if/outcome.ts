@@ -137,9 +137,9 @@ function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outa
   };
 }
 
-function ownerAt({ holds }: ScenarioReport, addresses: readonly string[], at: Ms): string | null {
+function ownerAt({ holds: ownerships }: ScenarioReport, addresses: readonly string[], at: Ms): string | null {
   const [address] = addresses;
-  const then = holds.filter((one) => one.address === address && one.fromMs <= at && one.toMs >= at - ANSWERED_MS);
+  const then = ownerships.filter((one) => one.address === address && one.fromMs <= at && one.toMs >= at - ANSWERED_MS);
   return then.sort((a, b) => b.toMs - a.toMs)[0]?.node ?? null;
 }
 

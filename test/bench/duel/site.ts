@@ -44,7 +44,7 @@ export class DuelSite {
   readonly folder = labDirectory(this.#prefix);
   readonly #services = new Map<string, BackgroundProcess>();
   readonly #network: Scenario;
-  readonly #wire: LabNetwork;
+  readonly #labNetwork: LabNetwork;
 
   readonly namespaceOf = (host: string): string => `${this.#prefix}-${host}`;
 
@@ -52,7 +52,7 @@ export class DuelSite {
     const network = outageNetwork(VIRTUAL_IP, 'none');
     network.topology.routes = Object.fromEntries(NODES.map((node) => [node, [`default via ${GATEWAY}`]]));
     this.#network = hasTieBreaker ? withTieBreakerHost(network) : network;
-    this.#wire = {
+    this.#labNetwork = {
       wiring: planCabling(this.#network.topology),
       held: new Map(),
       namespaceOf: this.namespaceOf,
@@ -67,11 +67,11 @@ export class DuelSite {
   }
 
   macOf(node: string): string {
-    return hostCables(this.#wire.wiring, node)[0]!.mac;
+    return hostCables(this.#labNetwork.wiring, node)[0]!.mac;
   }
 
   async build(): Promise<void> {
-    await buildTopology(this.#network, this.#wire.wiring, this.namespaceOf);
+    await buildTopology(this.#network, this.#labNetwork.wiring, this.namespaceOf);
     for (const node of NODES) {
       await mkdir(this.pathOf(node, ''), { recursive: true, mode: 0o700 });
       await writeFile(this.pathOf(node, 'haproxy.cfg'), HAPROXY_CONFIG);
@@ -84,11 +84,11 @@ export class DuelSite {
     const daemon = this.daemons.get(host)!;
     switch (kind) {
       case 'cable':
-        return (await injectWireFault(this.#wire, { fault: 'cut', at }))!;
+        return (await injectWireFault(this.#labNetwork, { fault: 'cut', at }))!;
       case 'silent':
       case 'deaf':
       case 'mute':
-        return (await injectWireFault(this.#wire, { fault: 'drop', direction: DROPPED_DIRECTIONS[kind], at }))!;
+        return (await injectWireFault(this.#labNetwork, { fault: 'drop', direction: DROPPED_DIRECTIONS[kind], at }))!;
       case 'firewall':
         await loadNftRules(this.namespaceOf(host), FIREWALL);
         return () => loadNftRules(this.namespaceOf(host), 'delete table ip duel');
@@ -105,7 +105,7 @@ export class DuelSite {
         return () => ended.then(() => daemon.start());
       }
       case 'power':
-        await powerOffNode(this.#wire, host);
+        await powerOffNode(this.#labNetwork, host);
         await daemon.end('SIGKILL');
         return () => this.#boot(host);
     }
@@ -118,7 +118,7 @@ export class DuelSite {
   }
 
   async #boot(node: string): Promise<void> {
-    await bootNode(this.#wire, node, this.#network);
+    await bootNode(this.#labNetwork, node, this.#network);
     await rm(this.pathOf(node, 'run'), { recursive: true, force: true });
     this.#startService(node);
     await this.daemons.get(node)!.start();

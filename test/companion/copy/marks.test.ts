@@ -11,37 +11,37 @@ import {
   type CopyMarker,
 } from '../../../src/companion/copy/marker.js';
 
-const sight = (fingerprint: string) => ({ fingerprint, mount: '/srv', files: 3 });
-const mark = (descent: CopyMarker['descent'], more = {}): CopyMarker => ({
+const summary = (fingerprint: string) => ({ fingerprint, mount: '/srv', files: 3 });
+const marker = (descent: CopyMarker['descent'], more = {}): CopyMarker => ({
   version: 1,
   descent,
-  ...sight('f'),
+  ...summary('f'),
   ...more,
 });
-const look = (had: CopyMarker | null, more = {}): DirectoryScan => ({ mark: had, ...sight('f'), ...more });
-const open = (tenure: string, more = {}) => ({ open: { tenure, keeps: false, sight: sight('g'), ...more } });
+const look = (had: CopyMarker | null, more = {}): DirectoryScan => ({ mark: had, ...summary('f'), ...more });
+const open = (tenure: string, more = {}) => ({ open: { tenure, keeps: false, sight: summary('g'), ...more } });
 
 test.each([
-  ['current', look(mark({ a: 2 }))],
-  ['behind', look(mark({ a: 1 }))],
-  ['ahead', look(mark({ a: 3 }))],
-  ['ahead', look(mark({ a: 1, b: 1 }))],
-  ['changed', look(mark({ a: 1 }), sight('g'))],
-  ['displaced', look(mark({ a: 1 }), MISSING_DIRECTORY_SUMMARY)],
-  ['displaced', look(mark({ a: 1 }, { files: 0 }), { mount: '/', files: 0 })],
-  ['behind', look(mark({ a: 1 }), { mount: '/' })],
-  ['displaced', look(mark({ a: 1 }, open('alpha 1.5')), { ...sight('g'), mount: '/' })],
-  ['displaced', look(mark({}, { ...MISSING_DIRECTORY_SUMMARY, ...open('alpha 1.5') }), MISSING_DIRECTORY_SUMMARY)],
-  ['cut-off', look(mark({ a: 1 }, open('alpha 1.5')), sight('h'))],
-  ['changed', look(mark({ a: 1 }, open('alpha 1.5', { hasEnded: true })), sight('h'))],
+  ['current', look(marker({ a: 2 }))],
+  ['behind', look(marker({ a: 1 }))],
+  ['ahead', look(marker({ a: 3 }))],
+  ['ahead', look(marker({ a: 1, b: 1 }))],
+  ['changed', look(marker({ a: 1 }), summary('g'))],
+  ['displaced', look(marker({ a: 1 }), MISSING_DIRECTORY_SUMMARY)],
+  ['displaced', look(marker({ a: 1 }, { files: 0 }), { mount: '/', files: 0 })],
+  ['behind', look(marker({ a: 1 }), { mount: '/' })],
+  ['displaced', look(marker({ a: 1 }, open('alpha 1.5')), { ...summary('g'), mount: '/' })],
+  ['displaced', look(marker({}, { ...MISSING_DIRECTORY_SUMMARY, ...open('alpha 1.5') }), MISSING_DIRECTORY_SUMMARY)],
+  ['cut-off', look(marker({ a: 1 }, open('alpha 1.5')), summary('h'))],
+  ['changed', look(marker({ a: 1 }, open('alpha 1.5', { hasEnded: true })), summary('h'))],
   ['unmarked', look(null)],
-  ['half-copied', look(mark({ a: 1 }, open('alpha 1.5')), sight('g'))],
-  ['changed', look(mark({ a: 1 }, open('alpha 1.2')), sight('g'))],
-  ['behind', look(mark({ a: 1 }, open('alpha 1.2')))],
+  ['half-copied', look(marker({ a: 1 }, open('alpha 1.5')), summary('g'))],
+  ['changed', look(marker({ a: 1 }, open('alpha 1.2')), summary('g'))],
+  ['behind', look(marker({ a: 1 }, open('alpha 1.2')))],
 ])(
   "a file copy destination is classified as %s by comparing its version marker with the source's (case %#)",
   (state, there) => {
-    expect(compareReplicaWithSource(there, mark({ a: 2 }), 'alpha 1.5')).toBe(state);
+    expect(compareReplicaWithSource(there, marker({ a: 2 }), 'alpha 1.5')).toBe(state);
   },
 );
 
@@ -66,12 +66,12 @@ test.each([
 );
 
 test.each([
-  [look(mark({})), null],
-  [look(mark({}), MISSING_DIRECTORY_SUMMARY), 'the directory does not exist on the active node'],
-  [look(mark({}), { files: 0 }), 'the directory on the active node has become empty'],
-  [look(mark({}, { files: 0 }), { files: 0 }), null],
+  [look(marker({})), null],
+  [look(marker({}), MISSING_DIRECTORY_SUMMARY), 'the directory does not exist on the active node'],
+  [look(marker({}), { files: 0 }), 'the directory on the active node has become empty'],
+  [look(marker({}, { files: 0 }), { files: 0 }), null],
   [
-    look(mark({}), { mount: '/' }),
+    look(marker({}), { mount: '/' }),
     'the source directory was on the file system mounted at /srv, but is now on the one mounted at /',
   ],
 ])('a missing, emptied or remounted copy source is flagged as suspect (case %#)', (here, doubt) => {
@@ -79,8 +79,8 @@ test.each([
 });
 
 test('a corrupt version marker of a copied directory is treated as absent, and a marker in a newer format causes an error', () => {
-  const whole = JSON.stringify(mark({ a: 1 }));
-  expect(parseCopyMarker(whole)).toEqual(mark({ a: 1 }));
+  const whole = JSON.stringify(marker({ a: 1 }));
+  expect(parseCopyMarker(whole)).toEqual(marker({ a: 1 }));
   for (const text of ['', 'null', '7', whole.slice(0, -5), '{"version":1}', whole.replace('"a":1', '"a":"x"')])
     expect(parseCopyMarker(text)).toBeNull();
   expect(() => parseCopyMarker('{"version":2}')).toThrow('format version 2');
@@ -92,7 +92,10 @@ test('in any sequence of writes, file copies and lost version markers, no copy o
   let copies = 0;
   const property = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
     const nodes = [0, 1, 2].map(() => ({ writes: [] as number[], mark: null as CopyMarker | null }));
-    const lookAt = (it: (typeof nodes)[number]): DirectoryScan => ({ mark: it.mark, ...sight(`f${it.writes.join()}`) });
+    const lookAt = (it: (typeof nodes)[number]): DirectoryScan => ({
+      mark: it.mark,
+      ...summary(`f${it.writes.join()}`),
+    });
     for (const [i, [action, from, to]] of steps.entries()) {
       const [here, there] = [nodes[from]!, nodes[to]!];
       if (action === 'write') here.writes.push(i);
@@ -106,7 +109,7 @@ test('in any sequence of writes, file copies and lost version markers, no copy o
       expect(there.writes.filter((write) => !here.writes.includes(write))).toEqual([]);
       if (there.writes.length > 0 && changes.length > 0) copies++;
       there.writes = [...here.writes];
-      there.mark = mark(here.mark.descent, sight(lookAt(there).fingerprint));
+      there.mark = marker(here.mark.descent, summary(lookAt(there).fingerprint));
     }
   });
   fc.assert(property, { numRuns: 500 });

@@ -26,14 +26,14 @@ describe('a recorded line', () => {
 describe('recorded results of keyed functions', () => {
   it('the results of HMAC and decryption calls are captured in order and returned once', () => {
     const calls = new CryptoCallRecorder();
-    const seal = calls.seal(createFrameHmac(new Uint8Array(32)));
+    const hmac = calls.seal(createFrameHmac(new Uint8Array(32)));
     const cipher = calls.cipher(createCipher(new Uint8Array(32)));
     const none = new Uint8Array(0);
     const sealed = cipher.seal('a', 1, new Uint8Array([1, 2]), none, KEY_ID);
     expect(calls.takeRecorded()).toEqual({});
     expect(cipher.open('a', 2, sealed, none, KEY_ID)).toBeNull();
     expect(cipher.open('a', 1, sealed, none, KEY_ID)).toEqual(new Uint8Array([1, 2]));
-    expect(seal(none, KEY_ID)).toHaveLength(16);
+    expect(hmac(none, KEY_ID)).toHaveLength(16);
     expect(calls.takeRecorded()).toEqual({ seals: [expect.stringMatching(/^[0-9a-f]{32}$/)], opened: [null, '0102'] });
     expect(calls.takeRecorded()).toEqual({});
   });

@@ -80,11 +80,11 @@ export class SimulatedDiskArbiter {
     );
   }
 
-  #write(node: string, { storageId, block, document }: Extract<DiskRequest, { ask: 'put' }>): void {
+  #write(node: string, { storageId, block, document: clusterState }: Extract<DiskRequest, { ask: 'put' }>): void {
     if (storageId !== this.#storageId) return;
-    if (newestVersionInBlocks(this.#blocks) === null && document.version.term === 0) this.#simulation.forget();
+    if (newestVersionInBlocks(this.#blocks) === null && clusterState.version.term === 0) this.#simulation.forget();
     this.#blocks[node] = structuredClone(block);
-    this.#documents[node] = structuredClone(document);
+    this.#documents[node] = structuredClone(clusterState);
     const { document: newest } = this.#view();
     const term = Math.max(...Object.values(this.#blocks).map((it) => it.term));
     this.#simulation.arbiter.record = { storageId, term, votedFor: null, document: newest!, beat: 0 };
@@ -95,7 +95,12 @@ export class SimulatedDiskArbiter {
     const node = Object.keys(this.#blocks).find(
       (name) => newest !== null && compareVersions(this.#blocks[name]!.version, newest) === 0,
     );
-    const document = node === undefined ? null : this.#documents[node]!;
-    return structuredClone({ outcome: 'blocks', storageId: this.#storageId, blocks: this.#blocks, document });
+    const clusterState = node === undefined ? null : this.#documents[node]!;
+    return structuredClone({
+      outcome: 'blocks',
+      storageId: this.#storageId,
+      blocks: this.#blocks,
+      document: clusterState,
+    });
   }
 }

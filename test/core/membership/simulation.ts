@@ -506,7 +506,7 @@ export class MembershipSimulation {
     const nodes = this.nodes.filter(({ name }) => this.names.includes(name));
     const documents = nodes.map((node) => node.disk?.document ?? null);
     if (this.arbiter.record !== null) documents.push(this.arbiter.record.document);
-    const present = documents.filter((document): document is ClusterState => document !== null);
+    const present = documents.filter((clusterState): clusterState is ClusterState => clusterState !== null);
     const best = present.sort((a, b) => compareVersions(b.version, a.version))[0];
     if (best === undefined) return nodes.some((node) => node.disk?.document) || this.arbiter.record !== null;
     const have = new Set(nodes.map((node) => `${node.name}/${node.disk?.storageId ?? ''}`));
@@ -516,10 +516,10 @@ export class MembershipSimulation {
 
   /** Rule V1: checks that the voters are the expected ones once every node is online. */
   checkVoters(): void {
-    const { document } = this.coordinator()!.state.record;
+    const { document: clusterState } = this.coordinator()!.state.record;
     const keys = this.names.map((name) => `${name}/${this.node(name).state.record.storageId}`);
     if (this.hasArbiter && keys.length % 2 === 0) keys.push(`${ARBITER_VOTER_NAME}/${this.arbiter.record?.storageId}`);
-    const { next, previous } = document!.voters;
+    const { next, previous } = clusterState!.voters;
     const have = next.map(({ name, storageId }) => `${name}/${storageId}`);
     if (previous !== undefined || have.sort().join() !== keys.sort().join())
       this.failInvariant(`V1: the voters are ${have.join(' ')}${previous ? ', joint' : ''}, not ${keys.join(' ')}`);

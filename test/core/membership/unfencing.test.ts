@@ -24,12 +24,12 @@ describe('unfencing', () => {
    * reports that it still holds web.
    */
   function back(mark: { state: 'due' | 'done'; by?: number }, agents: FenceAgent[], held: boolean): MembershipBench {
-    const document = {
+    const clusterState = {
       ...makeClusterState(makeVersion(0, 3), webPlacedOn('alpha', makeVersion(0, 3))),
       fences: { beta: mark },
     };
     const one = MembershipBench.coordinator({
-      record: { document },
+      record: { document: clusterState },
       change: (cluster) => ({ ...cluster, fenceAgents: agents }),
     });
     const epoch = makeVersion(0, 2);

@@ -41,8 +41,8 @@ function running(seed: number, mode: ClusterMode): MembershipSimulation {
   return simulation;
 }
 
-function stored(name: string, document: ClusterState): DurableRecord {
-  return { storageId: STORAGE_IDS[name]!, term: document.version.term, votedFor: null, document };
+function stored(name: string, clusterState: ClusterState): DurableRecord {
+  return { storageId: STORAGE_IDS[name]!, term: clusterState.version.term, votedFor: null, document: clusterState };
 }
 
 function cutApart(simulation: MembershipSimulation, ...groups: string[][]): void {
@@ -206,8 +206,8 @@ describe.each(SEEDS)('voter changes, seed %i', (seed) => {
       () => votersAt(simulation.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta delta gamma`,
       5000,
     );
-    const { document } = simulation.coordinator()!.state.record;
-    const listed = document!.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
+    const { document: clusterState } = simulation.coordinator()!.state.record;
+    const listed = clusterState!.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
     expect(listed?.storageId).toBe(simulation.arbiter.record!.storageId);
     expect(listed?.storageId).not.toBe(before);
     expect(simulation.runsAll()).toBe(true);

@@ -21,12 +21,12 @@ export class PlacementSimulation {
 
   /** The placement of every package that was ever placed, such as `web@alpha` or `web@alpha halt`. */
   get placements(): string[] {
-    return formatPlacementChanges({ verdicts: {}, change: this.#snapshot.document.placements });
+    return formatPlacementChanges({ verdicts: {}, change: this.#snapshot.clusterState.placements });
   }
 
   /** Returns the node on which the package runs or is about to run, or null if there is none. */
   nodeOf(name: string): string | null {
-    const { node = null, state = 'halt' } = this.#snapshot.document.placements[name] ?? {};
+    const { node = null, state = 'halt' } = this.#snapshot.clusterState.placements[name] ?? {};
     return state === 'run' ? node : null;
   }
 
@@ -39,7 +39,7 @@ export class PlacementSimulation {
     Object.assign(there, is);
     if (is.health === undefined) return;
     there.jobs = {};
-    for (const [name, { node: at, state, epoch }] of Object.entries(this.#snapshot.document.placements)) {
+    for (const [name, { node: at, state, epoch }] of Object.entries(this.#snapshot.clusterState.placements)) {
       if (at !== node) continue;
       this.#snapshot.released[name] = is.health === 'lost' || state === 'halt';
       if (is.health === 'alive' && state === 'run') there.jobs[name] = { state: 'running', epoch, held: true };
@@ -68,10 +68,10 @@ export class PlacementSimulation {
   }
 
   #carryOut(change: ReturnType<typeof decidePlacements>['change']): void {
-    const { document, nodes, released } = this.#snapshot;
+    const { clusterState, nodes, released } = this.#snapshot;
     for (const [name, next] of Object.entries(change)) {
       const epoch = { term: 4, revision: this.changes.length };
-      Object.assign(document.placements, { [name]: { node: next.node, state: next.state, epoch } });
+      Object.assign(clusterState.placements, { [name]: { node: next.node, state: next.state, epoch } });
       for (const { jobs } of Object.values(nodes)) delete jobs[name];
       released[name] = next.state === 'halt';
       const there = nodes[next.node!]!;

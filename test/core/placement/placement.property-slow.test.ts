@@ -44,16 +44,16 @@ describe('properties of placement for any cluster snapshot', () => {
     released: fc.subarray(NAMES),
     prepares: fc.boolean(),
     requestedNodes: fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom('alpha', 'beta', 'gamma')),
-    orders: fc.record({ clusterHalted: fc.boolean(), haltedNodes: fc.subarray(['alpha', 'beta', 'gamma']) }),
+    overrides: fc.record({ clusterHalted: fc.boolean(), haltedNodes: fc.subarray(['alpha', 'beta', 'gamma']) }),
   });
 
   test('C6, C7: a package moves only after its old node can no longer serve it, and only to a node that can run it', () => {
     fc.assert(
       fc.property(setup, (all) => {
         const snapshot = makeSnapshot(all);
-        const { change } = decidePlacements(snapshot, snapshot.document.orders);
+        const { change } = decidePlacements(snapshot, snapshot.clusterState.orders);
         for (const [name, next] of Object.entries(change)) {
-          const before = snapshot.document.placements[name]!;
+          const before = snapshot.clusterState.placements[name]!;
           expect(next).not.toEqual({ node: before.node, state: before.state });
           if (before.node !== null && next.node !== before.node && next.giver?.node !== before.node)
             expect(all.released).toContain(name);
@@ -61,7 +61,7 @@ describe('properties of placement for any cluster snapshot', () => {
           const there = snapshot.nodes[next.node!]!;
           expect(there).toMatchObject({ health: 'alive', leaving: false, nets: { public: true } });
           expect(all.orders.haltedNodes).not.toContain(next.node);
-          for (const [other, { node, state }] of Object.entries({ ...snapshot.document.placements, ...change })) {
+          for (const [other, { node, state }] of Object.entries({ ...snapshot.clusterState.placements, ...change })) {
             const excludes = all.packages.some((pkg) => pkg.name === name && pkg.excludes.includes(other));
             if (excludes && state === 'run') expect(node).not.toBe(next.node);
           }
@@ -77,13 +77,15 @@ describe('properties of placement for any cluster snapshot', () => {
       fc.property(setup, (all) => {
         const snapshot = makeSnapshot({ ...(all as SnapshotSetup), requestedNodes: {} });
         for (let round = 0; ; round++) {
-          const { change } = decidePlacements(snapshot, snapshot.document.orders);
+          const { change } = decidePlacements(snapshot, snapshot.clusterState.orders);
           if (Object.keys(change).length === 0) return;
           expect(round).toBeLessThan(12);
           for (const [name, { node, state }] of Object.entries(change)) {
             const next = { node, state };
-            const before = snapshot.document.placements[name]!.node;
-            Object.assign(snapshot.document.placements, { [name]: { ...next, epoch: { term: 4, revision: round } } });
+            const before = snapshot.clusterState.placements[name]!.node;
+            Object.assign(snapshot.clusterState.placements, {
+              [name]: { ...next, epoch: { term: 4, revision: round } },
+            });
             for (const { jobs } of Object.values(snapshot.nodes)) delete jobs[name];
             if (next.state === 'run')
               snapshot.nodes[next.node!]!.jobs[name] = { state: 'running', epoch: null, held: true };

@@ -79,7 +79,7 @@ test('an offline standby prevents a halt, and no move to it can be forced', () =
 });
 
 test.each<SnapshotSetup>([
-  { orders: { haltedNodes: ['beta'] } },
+  { overrides: { haltedNodes: ['beta'] } },
   { capacities: { beta: 1 }, packages: [{ ...web, weight: 2 }] },
   { packages: [{ ...web, nodes: ['alpha'] }] },
 ])('a halt stops a package that is meant to have no standby (%#)', (setup) => {
@@ -119,5 +119,5 @@ test.each<[string, Fault, string]>([
   const alpha = snapshot.nodes['alpha']!;
   alpha.missingRoutes = [{ net: 'public', family: 4, isCutOff: true }];
   alpha.jobs['web']!.provider = 'unverified';
-  expect(decidePlacements(snapshot, snapshot.document.orders).verdicts['web']).toMatchObject({ node: expected });
+  expect(decidePlacements(snapshot, snapshot.clusterState.orders).verdicts['web']).toMatchObject({ node: expected });
 });

@@ -130,7 +130,7 @@ describe('a required check', () => {
     const setup: SnapshotSetup = {
       ...halted,
       nodes: { alpha: failsRequired, beta: passes },
-      orders: { packages: { web: { failovers: { count: 9, kind: 'service', backOffMs: 60_000 } } } },
+      overrides: { packages: { web: { failovers: { count: 9, kind: 'service', backOffMs: 60_000 } } } },
     };
     expect(formatPlacementChanges(decidePlacementFor({ ...setup, packages: required }))).toEqual([]);
     expect(

@@ -103,7 +103,7 @@ describe('packages that already run on an ineligible node', () => {
       what: 'stays on an unstable node during the back-off',
       placements,
       nodes: { alpha: slow },
-      orders: { packages: { web: { failovers: { count: 3, kind: 'service', backOffMs: 4000 } } } },
+      overrides: { packages: { web: { failovers: { count: 3, kind: 'service', backOffMs: 4000 } } } },
       change: [],
     },
     {
@@ -145,7 +145,7 @@ describe('packages that already run on an ineligible node', () => {
       what: 'is stopped on a suspect node if an operator requests it',
       placements,
       nodes: { alpha: { health: 'suspect' } },
-      orders: { packages: { web: { halted: true } } },
+      overrides: { packages: { web: { halted: true } } },
       change: ['web@alpha halt'],
     },
   ])(

@@ -16,7 +16,7 @@ async function createPair(files: object = { next: { quorum: ETCD_QUORUM } }, opt
     voters: (node: string) => stateOf(node).record.document!.voters.next.map(({ name }) => name),
     serving: () => fixture.lab.watcher.answering(labAddress(100)),
     /** Runs until the node has such a cluster state, on its disk or not. */
-    async until(node: string, isReached: (document: ClusterState) => boolean): Promise<void> {
+    async until(node: string, isReached: (clusterState: ClusterState) => boolean): Promise<void> {
       for (let i = 0; i < 50_000 && !isReached(stateOf(node).record.document!); i++) await fixture.pass(0.1);
       expect(isReached(stateOf(node).record.document!), 'the step was not reached').toBe(true);
     },
@@ -86,7 +86,7 @@ test('F10: either node still takes over alone during the probation', async () =>
   expect(pair.serving()).toEqual(['beta']);
 });
 
-test.each<[string, (document: ClusterState) => boolean]>([
+test.each<[string, (clusterState: ClusterState) => boolean]>([
   ['names the only leader', ({ toQuorum }) => toQuorum?.leader !== undefined],
   ['begins the voter change', ({ voters }) => voters.previous !== undefined],
 ])('F12, F13: no split brain follows a partition at the moment when the coordinator %s', async (_, isReached) => {

@@ -133,7 +133,7 @@ describe('fuzzing the poll frame decoder', () => {
   const tag = clusterNameHash(CLUSTER);
   const sealWith = (key: string) => (bytes: Uint8Array) =>
     new Uint8Array(createHmac('sha256', key).update(bytes).digest().subarray(0, POLL_HMAC_LENGTH));
-  const seal = sealWith('the key of this cluster');
+  const hmac = sealWith('the key of this cluster');
 
   const bare: PollFrame = {
     kind: 'poll',
@@ -162,7 +162,7 @@ describe('fuzzing the poll frame decoder', () => {
       rows: ['eth1', 'eth0'].map((nic) => ({ nic, target: 'answers', lossPermille: 300, heard })),
     },
   ];
-  const frames = polls.map((poll) => encodePoll(poll, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID));
+  const frames = polls.map((poll) => encodePoll(poll, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, hmac, KEY_ID));
 
   /**
    * Returns whether the bytes begin with a genuine frame. Padding after the authentication tag is not part of the
@@ -176,7 +176,7 @@ describe('fuzzing the poll frame decoder', () => {
     const met = new Map<string, number>();
     for (let i = 0; i < 300_000; i++) {
       const mutant = mutator.mutate(mutator.pick(frames), mutator.pick(frames));
-      const decoded = decodePoll(mutant, tag, seal, [KEY_ID]);
+      const decoded = decodePoll(mutant, tag, hmac, [KEY_ID]);
       const kind = typeof decoded === 'string' ? decoded : isSealed(mutant) ? 'taken' : 'forgery';
       if (kind === 'forgery') expect.fail(`taken: ${Buffer.from(mutant).toString('hex')}`);
       met.set(kind, (met.get(kind) ?? 0) + 1);
@@ -203,10 +203,10 @@ describe('fuzzing the poll frame decoder', () => {
       const end = mutant.length - POLL_HMAC_LENGTH;
       if (end < 20) continue;
       mutant.set([(end + 2) >> 8, (end + 2) & 0xff], 18);
-      mutant.set(seal(mutant.subarray(0, end)), end);
-      const decoded = decodePoll(mutant, tag, seal, [KEY_ID]);
+      mutant.set(hmac(mutant.subarray(0, end)), end);
+      const decoded = decodePoll(mutant, tag, hmac, [KEY_ID]);
       if (typeof decoded !== 'string') {
-        const again = decodePoll(encodePoll(decoded, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID), tag, seal, [
+        const again = decodePoll(encodePoll(decoded, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, hmac, KEY_ID), tag, hmac, [
           KEY_ID,
         ]);
         if (typeof again === 'string') expect.fail(`${again}: ${Buffer.from(mutant).toString('hex')}`);
@@ -222,9 +222,9 @@ describe('fuzzing the poll frame decoder', () => {
   test('poll frames with a different key or from a different cluster are rejected', () => {
     for (const poll of polls) {
       const otherKey = encodePoll(poll, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, sealWith('another key'), KEY_ID);
-      expect(decodePoll(otherKey, tag, seal, [KEY_ID])).toBe('poll-seal');
+      expect(decodePoll(otherKey, tag, hmac, [KEY_ID])).toBe('poll-seal');
       expect(
-        decodePoll(encodePoll(poll, 'depot', POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID), tag, seal, [KEY_ID]),
+        decodePoll(encodePoll(poll, 'depot', POLL_MULTICAST_MAC, MAC_ONE, hmac, KEY_ID), tag, hmac, [KEY_ID]),
       ).toBe('poll-cluster');
     }
   });

@@ -53,7 +53,7 @@ const PROBE: LinkProbe = {
   },
 };
 const ENVELOPE = { cluster: 'shop', destination: '02:00:00:00:00:02', source: '02:00:00:00:00:01', key: KEY_ID };
-const encode = (length: number) => encodeLinkProbeFrame(PROBE, { ...ENVELOPE, seal: fakeAuthTag, length });
+const encode = (length: number) => encodeLinkProbeFrame(PROBE, { ...ENVELOPE, hmac: fakeAuthTag, length });
 const decode = (bytes: Uint8Array) => decodeLinkProbeFrame(bytes, clusterNameHash('shop'), fakeAuthTag, [KEY_ID]);
 
 test.each([0, 1514, 9014])('a probe that is padded to %i bytes decodes to itself', (length) => {

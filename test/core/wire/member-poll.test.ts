@@ -6,7 +6,7 @@ import { KEY_ID } from '../../no-cipher.js';
 import { fakeAuthTag } from '../health/fabric.js';
 
 const MAC = '02:00:00:00:00:01';
-const ENVELOPE = { cluster: 'shop', destination: MEMBER_POLL_GROUPS[0]!, source: MAC, seal: fakeAuthTag, key: KEY_ID };
+const ENVELOPE = { cluster: 'shop', destination: MEMBER_POLL_GROUPS[0]!, source: MAC, hmac: fakeAuthTag, key: KEY_ID };
 const KEYS = [clusterNameHash('shop'), fakeAuthTag, [KEY_ID]] as const;
 const SHORTEST = {
   incarnation: '0123456789abcdef',

@@ -12,13 +12,13 @@ import {
 import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import { KEY_ID } from '../../no-cipher.js';
 
-const seal = (bytes: Uint8Array): Uint8Array =>
+const hmac = (bytes: Uint8Array): Uint8Array =>
   new Uint8Array(createHmac('sha256', 'test key').update(bytes).digest()).subarray(0, 16);
 const padPoll = (bytes: Uint8Array, length: number): Uint8Array =>
   Uint8Array.from({ length: Math.max(length, bytes.length) }, (_, i) => bytes[i] ?? 0);
 const MAC = '02:00:00:00:00:01';
-const encode = (poll: PollFrame): Uint8Array => encodePoll(poll, 'shop', POLL_MULTICAST_MAC, MAC, seal, KEY_ID);
-const decode = (bytes: Uint8Array): PollFrame | string => decodePoll(bytes, clusterNameHash('shop'), seal, [KEY_ID]);
+const encode = (poll: PollFrame): Uint8Array => encodePoll(poll, 'shop', POLL_MULTICAST_MAC, MAC, hmac, KEY_ID);
+const decode = (bytes: Uint8Array): PollFrame | string => decodePoll(bytes, clusterNameHash('shop'), hmac, [KEY_ID]);
 
 const plain: PollFrame = {
   kind: 'full',
@@ -72,7 +72,7 @@ describe('the poll frame', () => {
     const tag = clusterNameHash('shop').toString(16).padStart(8, '0');
     const bytes = Uint8Array.from(Buffer.from(body.replace('54f26d3e', tag), 'hex'));
     bytes.set([0, bytes.length - 14 + 16], 18);
-    expect(Buffer.from(encode(plain)).toString('hex')).toBe(Buffer.concat([bytes, seal(bytes)]).toString('hex'));
+    expect(Buffer.from(encode(plain)).toString('hex')).toBe(Buffer.concat([bytes, hmac(bytes)]).toString('hex'));
   });
 
   it('the hash that identifies the cluster in a link poll frame matches the FNV-1a test vectors', () => {
@@ -184,20 +184,20 @@ describe('the poll frame', () => {
   });
 
   function resealed(bytes: Uint8Array): Uint8Array {
-    bytes.set(seal(bytes.subarray(0, -16)), bytes.length - 16);
+    bytes.set(hmac(bytes.subarray(0, -16)), bytes.length - 16);
     return bytes;
   }
 
   it('a poll frame authenticated with a different key is dropped with the reason `poll-seal`', () => {
-    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, (b) => seal(b).map((x) => x ^ 1), KEY_ID);
+    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, (b) => hmac(b).map((x) => x ^ 1), KEY_ID);
     expect(decode(other)).toBe('poll-seal');
   });
 
   it('a poll frame with an unknown key ID is dropped with the reason `poll-key` before its authentication tag is checked', () => {
-    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, seal, '01abcdef');
+    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, hmac, '01abcdef');
     const never = (): Uint8Array => expect.fail('the seal was looked at');
     expect(decodePoll(other, clusterNameHash('shop'), never, [KEY_ID])).toBe('poll-key');
-    const both = decodePoll(other, clusterNameHash('shop'), seal, [KEY_ID, '01abcdef']) as PollFrame;
+    const both = decodePoll(other, clusterNameHash('shop'), hmac, [KEY_ID, '01abcdef']) as PollFrame;
     expect(both.keys.sealedWith).toBe('01abcdef');
   });
 

@@ -25,10 +25,10 @@ const HALTING = { state: 'halting', held: true } as const;
 
 /** Returns what alpha does. Revision 5 of the cluster state is committed. */
 function dueWork(job: Partial<LocalPackageState>, placement: object, burst?: object): string {
-  const document = { version: version(6), placements: { web: { epoch: version(5), state: 'run', ...placement } } };
+  const clusterState = { version: version(6), placements: { web: { epoch: version(5), state: 'run', ...placement } } };
   const state = {
     jobs: { web: job },
-    membership: { record: { document }, lease: { term: 1, committed: version(5) } },
+    membership: { record: { document: clusterState }, lease: { term: 1, committed: version(5) } },
     takeover: { announcer: { bursts: { [BURST]: burst } } },
   } as unknown as NodeState;
   const phase = ticklePhase(state, WEB);

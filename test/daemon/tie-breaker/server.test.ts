@@ -76,11 +76,11 @@ function client({ keys = [OLD], cluster = 'shop', at = port } = {}): TieBreakerA
 const read = (from = client()): Promise<ArbiterRegisterResponse> => from.ask({ ask: 'read' }, WITHIN_MS);
 const write = (
   to: TieBreakerArbiter,
-  stamp: ArbiterCompareAndSwapToken,
+  token: ArbiterCompareAndSwapToken,
   beat: number,
   withinMs = WITHIN_MS,
 ): Promise<ArbiterRegisterResponse> =>
-  to.ask({ ask: 'write', expect: stamp, record: sampleArbiterRecord(beat) }, withinMs);
+  to.ask({ ask: 'write', expect: token, record: sampleArbiterRecord(beat) }, withinMs);
 const done = (beat: number): object => ({ outcome: 'done', record: sampleArbiterRecord(beat) });
 const failed = (text: RegExp): object => ({ outcome: 'unknown', text: expect.stringMatching(text) as unknown });
 const recordFile = (): string => join(folder, RECORD_FILE_NAME);
@@ -137,29 +137,29 @@ describe('the register', () => {
       pair.map((one) => one.ask({ ask: 'create', record: sampleArbiterRecord(0) }, WITHIN_MS)),
     );
     expect(created.map(({ outcome }) => outcome).sort()).toEqual(['done', 'refused']);
-    const { stamp } = created[0] as { stamp: ArbiterCompareAndSwapToken };
-    const written = await Promise.all(pair.map((one, i) => write(one, stamp, i + 1)));
+    const { stamp: token } = created[0] as { stamp: ArbiterCompareAndSwapToken };
+    const written = await Promise.all(pair.map((one, i) => write(one, token, i + 1)));
     expect(written.map(({ outcome }) => outcome).sort()).toEqual(['done', 'refused']);
     const winner = {
-      stamp: { ...stamp, modified: '2' },
+      stamp: { ...token, modified: '2' },
       record: sampleArbiterRecord(written[0]!.outcome === 'done' ? 1 : 2),
     };
     expect(written).toMatchObject([winner, winner]);
-    expect(await write(pair[0]!, stamp, 9)).toEqual({ outcome: 'refused', ...winner });
+    expect(await write(pair[0]!, token, 9)).toEqual({ outcome: 'refused', ...winner });
   });
 
   it('survives a restart, after which a client reconnects within one request', async () => {
     const node = client();
-    const stamp = await create(node);
+    const token = await create(node);
     await restart();
-    expect(await write(node, stamp, 1)).toMatchObject(done(1));
+    expect(await write(node, token, 1)).toMatchObject(done(1));
   });
 
   it('a write waits for a tie-breaker that is restarting', async () => {
     const node = client();
-    const stamp = await create(node);
+    const token = await create(node);
     await stop();
-    const written = write(node, stamp, 1);
+    const written = write(node, token, 1);
     expect(await read()).toEqual(failed(/refuses connections/));
     await restart();
     expect(await written).toMatchObject(done(1));
@@ -176,22 +176,22 @@ describe('the register', () => {
     ],
   ])('A6: is empty if its file is %s, and refuses writes that expect the old record', async (_, damage, message) => {
     const node = client();
-    const stamp = await create(node);
+    const token = await create(node);
     damage();
     await restart();
-    expect(await write(node, stamp, 1)).toEqual({ outcome: 'missing' });
+    expect(await write(node, token, 1)).toEqual({ outcome: 'missing' });
     expect(logged).toEqual(message === null ? [] : [expect.stringMatching(message)]);
-    expect((await create(node)).created).not.toBe(stamp.created);
+    expect((await create(node)).created).not.toBe(token.created);
   });
 
   it('keeps its record and reports the error while it cannot write', async () => {
     const node = client();
-    const stamp = await create(node);
+    const token = await create(node);
     mkdirSync(`${recordFile()}.new`);
-    expect(await write(node, stamp, 1)).toEqual(failed(/cannot save its record \(\w+\); repair its state directory/));
-    expect(await read(node)).toMatchObject({ ...done(0), stamp });
+    expect(await write(node, token, 1)).toEqual(failed(/cannot save its record \(\w+\); repair its state directory/));
+    expect(await read(node)).toMatchObject({ ...done(0), stamp: token });
     rmSync(`${recordFile()}.new`, { recursive: true });
-    expect(await write(node, stamp, 2)).toMatchObject(done(2));
+    expect(await write(node, token, 2)).toMatchObject(done(2));
     expect(logged).toEqual([expect.stringMatching(/cannot vote/), 'The record can be saved again.']);
   });
 
@@ -224,9 +224,9 @@ describe('the network', () => {
     const node = client({
       at: await relay((request) => sendRaw(request).then((reply) => (lose-- > 0 ? null : reply))),
     });
-    const stamp = await create(node);
+    const token = await create(node);
     lose = 1;
-    expect(await write(node, stamp, 1, 3000)).toMatchObject({ ...done(1), stamp: { modified: '2' } });
+    expect(await write(node, token, 1, 3000)).toMatchObject({ ...done(1), stamp: { modified: '2' } });
     expect(await read()).toMatchObject({ ...done(1), stamp: { modified: '2' } });
   });
 
@@ -354,7 +354,7 @@ describe('keys', () => {
 
   it('every step of a key rotation keeps the record readable and writable', async () => {
     const before = client();
-    const stamp = await create(before);
+    const token = await create(before);
     const lacking = /is not set up for the new key/;
     expect((await prepareTieBreakerForNewKey(clusterWith([OLD, NEW]), [OLD, NEW]))?.text).toMatch(lacking);
     expect(await checkTieBreaker(clusterWith([OLD, NEW]))).toMatchObject([
@@ -363,9 +363,9 @@ describe('keys', () => {
     await restart([OLD, NEW]);
     expect(await checkTieBreaker(clusterWith([NEW]))).toMatchObject([{ severity: 'error' }]);
     expect(await prepareTieBreakerForNewKey(clusterWith([OLD, NEW]), [OLD, NEW])).toBeNull();
-    expect(await read(client({ keys: [NEW] }))).toEqual({ ...done(0), stamp });
+    expect(await read(client({ keys: [NEW] }))).toEqual({ ...done(0), stamp: token });
     // Encrypting the record again did not invalidate what the other node had read.
-    expect(await write(before, stamp, 1)).toMatchObject(done(1));
+    expect(await write(before, token, 1)).toMatchObject(done(1));
     // A node with both keys does the same when it reads the record.
     await read(client({ keys: [OLD, NEW] }));
     await vi.waitFor(async () => expect(await read(client({ keys: [NEW] }))).toMatchObject(done(1)), 10_000);

@@ -14,9 +14,9 @@ function put(storageId: string, writes: number): DiskRequest {
   const version = { term: 0, revision: 0 };
   const orders = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
   const voters = { next: [{ name: 'alpha', storageId: hex('0') }] };
-  const document = { version, voters, placements: {}, orders, digest: 'd' };
+  const clusterState = { version, voters, placements: {}, orders, digest: 'd' };
   const block = { term: 1, role: 'none', beat: 0, run: '0123456789abcdef', writes, version } as const;
-  return { ask: 'put', storageId, block, document, mend: false };
+  return { ask: 'put', storageId, block, document: clusterState, mend: false };
 }
 
 /** Returns the PID of the child process that has the disk open. */

@@ -103,10 +103,10 @@ describe.skipIf(program === undefined)(
 
     it('an HTML report shows all nodes, NICs, timelines and faults, and displays names verbatim', async () => {
       const { page } = await opened({ javaScriptEnabled: false });
-      const setting = sampleRunReport().setting;
-      expect(await page.locator('.topology .node').count()).toBe(setting.nodes.length);
-      expect(await page.locator('.topology .nic').count()).toBe(setting.nodes.flatMap(({ nics }) => nics).length);
-      expect(await page.locator('.topology .switch').count()).toBe(setting.switches.length);
+      const layout = sampleRunReport().setting;
+      expect(await page.locator('.topology .node').count()).toBe(layout.nodes.length);
+      expect(await page.locator('.topology .nic').count()).toBe(layout.nodes.flatMap(({ nics }) => nics).length);
+      expect(await page.locator('.topology .switch').count()).toBe(layout.switches.length);
       const figure = page.locator('figure .chart').first();
       expect(await figure.locator('.labels .group').allTextContents()).toEqual([
         'Active node',

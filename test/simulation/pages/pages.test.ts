@@ -147,7 +147,7 @@ describe('an audit', () => {
     const effect = { subject: 'web', before: 'alpha', after: forGood ? null : 'beta', ms, downtimeMs: ms, forGood };
     return { parts, faults: [fault], effects: [effect], twoHolders: [], rerouted: [], trouble: [] };
   }
-  const { setting } = sampleRunReport();
+  const { setting: layout } = sampleRunReport();
   const singles = [
     trial([{ kind: 'switch', name: 'left' }], 'switch-off left', 6000, true),
     trial([{ kind: 'NIC', name: 'alpha.eth0', node: 'alpha' }], 'drop both alpha.eth0', 233, false),
@@ -181,7 +181,7 @@ describe('an audit', () => {
     doubles: null,
     tried: singles.length,
     trouble: [],
-    setting,
+    setting: layout,
     unjudged: [],
     down: [],
   };
@@ -211,7 +211,7 @@ describe('an audit', () => {
   });
 
   it('the audit report marks each bridge of a switch that carries several networks', () => {
-    const bridges = setting.switches.flatMap(({ name, ...one }) =>
+    const bridges = layout.switches.flatMap(({ name, ...one }) =>
       name === 'left'
         ? [
             { ...one, name: 'left/a' },
@@ -220,7 +220,7 @@ describe('an audit', () => {
         : [{ ...one, name }],
     );
     expect(
-      [...auditTopologyDiagramMarks({ ...audit, setting: { ...setting, switches: bridges } }).keys()].slice(0, 2),
+      [...auditTopologyDiagramMarks({ ...audit, setting: { ...layout, switches: bridges } }).keys()].slice(0, 2),
     ).toEqual(['switch left/a', 'switch left/b']);
   });
 

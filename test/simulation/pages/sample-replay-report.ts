@@ -6,7 +6,7 @@ import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 const BEGAN_MS = 100;
 
 export function sampleReplayReport(): ReplayReport {
-  const { timeline, setting, holds, endedAt } = sampleRunReport();
+  const { timeline, setting: layout, holds: ownerships, endedAt } = sampleRunReport();
   const after = <T extends { fromMs: number; toMs: number }>(span: T): T => ({
     ...span,
     fromMs: span.fromMs + BEGAN_MS,
@@ -38,8 +38,8 @@ export function sampleReplayReport(): ReplayReport {
       { at: 9000, node: 'beta', request: { ask: 'package-move', package: 'web', to: 'beta' } },
       { at: 9001, node: 'beta', request: { ask: 'package-move', package: 'web', to: 'alpha', dryRun: true } },
     ],
-    holds: [...holds.map(after), { address: '10.77.0.100', node: 'beta', fromMs: 500, toMs: 900 }],
-    setting,
+    holds: [...ownerships.map(after), { address: '10.77.0.100', node: 'beta', fromMs: 500, toMs: 900 }],
+    setting: layout,
     endedAt,
     simulatedToMs: endedAt,
     violation: { invariant: 'S3', at: 11_000, text: HOSTILE_HTML },

@@ -50,14 +50,19 @@ describe('a recording from 0.1.0 that this version simulates differently', () =>
 
   it('a diverging 0.1.0 recording is simulated up to the divergence and then read to its end', async () => {
     const ends: number[] = [];
-    const { simulatedToMs, endedAt, recordings, holds } = await replayRecordings([path], {
+    const {
+      simulatedToMs,
+      endedAt,
+      recordings,
+      holds: ownerships,
+    } = await replayRecordings([path], {
       onSimulationEnd: (at) => ends.push(at),
     });
     expect(ends).toEqual([simulatedToMs]);
     expect(simulatedToMs).toBeLessThan(55_000);
     expect(endedAt).toBeGreaterThan(70_000);
     expect(recordings).toMatchObject([{ inputs: 2133, differs: { at: simulatedToMs } }]);
-    expect(holds).toMatchObject([{ node: 'alpha', toMs: simulatedToMs }]);
+    expect(ownerships).toMatchObject([{ node: 'alpha', toMs: simulatedToMs }]);
   });
 
   it('the replay of a diverging recording states its limits and shows no simulated failure', async () => {

@@ -86,40 +86,40 @@ describe('recordings of all nodes', () => {
       const report = await replayRecordings(readdirSync(to).map((name) => join(to, name)));
       expect(report.recordings.map(({ differs }) => differs)).toEqual([undefined, undefined]);
       expect(report.violation).toBeUndefined();
-      const holds = report.holds.filter(({ address }) => address === '10.77.0.100');
-      expect(holds.map(({ node }) => node)).toEqual(['alpha', 'beta']);
-      expect(holds[1]!.fromMs).toBe(holds[0]!.toMs);
+      const ownerships = report.holds.filter(({ address }) => address === '10.77.0.100');
+      expect(ownerships.map(({ node }) => node)).toEqual(['alpha', 'beta']);
+      expect(ownerships[1]!.fromMs).toBe(ownerships[0]!.toMs);
     },
   );
 
   it('a replay reports how long each daemon ran and which node held an address, even across a daemon restart', async () => {
-    const { runs, holds, setting, endedAt } = await replayRecordings(files);
+    const { runs, holds: ownerships, setting: layout, endedAt } = await replayRecordings(files);
     const lengths = runs.map(({ node, fromMs, toMs }) => [node, Math.round((toMs - fromMs) / 1000)]);
     expect(lengths).toEqual([
       ['alpha', 10],
       ['beta', 16],
       ['alpha', 6],
     ]);
-    expect(holds).toHaveLength(1);
-    expect(holds[0]).toMatchObject({ address: '10.77.0.100', node: 'alpha' });
-    const [seen, held] = [drill.holds, holds].map((all) =>
+    expect(ownerships).toHaveLength(1);
+    expect(ownerships[0]).toMatchObject({ address: '10.77.0.100', node: 'alpha' });
+    const [seen, held] = [drill.holds, ownerships].map((all) =>
       all.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0),
     );
     expect(Math.abs(seen! - held!)).toBeLessThan(200);
-    expect(endedAt - holds[0]!.toMs).toBeLessThan(50);
-    const bare = (nodes: typeof setting.nodes): unknown =>
+    expect(endedAt - ownerships[0]!.toMs).toBeLessThan(50);
+    const bare = (nodes: typeof layout.nodes): unknown =>
       nodes.map(({ nics, ...node }) => ({ ...node, nics: nics.map(({ cables: _, ...nic }) => nic) }));
-    expect(bare(setting.nodes)).toEqual(bare(drill.setting.nodes));
-    expect(setting.packages).toEqual(drill.setting.packages);
+    expect(bare(layout.nodes)).toEqual(bare(drill.setting.nodes));
+    expect(layout.packages).toEqual(drill.setting.packages);
   });
 
   it('a replay of recordings that begin with a snapshot restores the state at that time', async () => {
     const late = await Promise.all([files[0]!, of('beta')].map((path, i) => without(path, `late-${i}.jsonl`, 4000)));
-    const { recordings, holds, standing, violation, timeline } = await replayRecordings(late);
+    const { recordings, holds: ownerships, standing, violation, timeline } = await replayRecordings(late);
     expect(recordings.map(({ differs }) => differs)).toEqual([undefined, undefined]);
     expect(violation).toBeUndefined();
-    expect(holds[0]).toMatchObject({ address: '10.77.0.100', node: 'alpha' });
-    expect(holds[0]!.fromMs).toBeLessThan(100);
+    expect(ownerships[0]).toMatchObject({ address: '10.77.0.100', node: 'alpha' });
+    expect(ownerships[0]!.fromMs).toBeLessThan(100);
     const stood = (event: string): unknown[] =>
       standing.filter(({ entry }) => entry.event === event).map(({ node, entry }) => `${node} ${entry.to}`);
     expect(stood('gate')).toEqual(expect.arrayContaining(['alpha open', 'beta closed']));

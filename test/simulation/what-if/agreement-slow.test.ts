@@ -60,11 +60,11 @@ async function forecast(live: WhatIfSituation, holder: string) {
   const faults = [`power-off ${holder}`];
   const prediction = await predictFaultImpact(live, [{ at: 0, fault: faults[0]! }], { rehearsals: 1 });
   const parts = listComponents(live).filter(({ kind, name }) => kind === 'node' && name === holder);
-  const trial = await runAuditCase(live, { parts, faults });
-  const findings = findSinglePointsOfFailure(live, [trial]).filter(({ kind }) => kind === 'node');
+  const caseResult = await runAuditCase(live, { parts, faults });
+  const findings = findSinglePointsOfFailure(live, [caseResult]).filter(({ kind }) => kind === 'node');
   return {
     prediction,
-    trial,
+    trial: caseResult,
     fixes: findings.map(({ cure }) => cure).join(),
     cautions: collectAuditWarnings(live, []).join('\n'),
   };

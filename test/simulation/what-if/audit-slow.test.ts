@@ -137,8 +137,8 @@ describe('audited components', { tags: 'release' }, () => {
   it('a package with a single eligible node stays down when that node fails', async () => {
     const lone = sampleSituation(TWO_SWITCH_CONFIG, ['web: { nodes: [alpha, beta]', 'web: { nodes: [alpha]']);
     const [part] = listComponents(lone).filter(({ kind, name }) => kind === 'node' && name === 'alpha');
-    const trial = await runAuditCase(lone, { parts: [part!], faults: part!.ways[0]! });
-    expect(trial.effects).toMatchObject([{ subject: 'web', before: 'alpha', after: null, forGood: true }]);
+    const caseResult = await runAuditCase(lone, { parts: [part!], faults: part!.ways[0]! });
+    expect(caseResult.effects).toMatchObject([{ subject: 'web', before: 'alpha', after: null, forGood: true }]);
   });
 
   it.each([
@@ -152,8 +152,8 @@ describe('audited components', { tags: 'release' }, () => {
         `web: { exclusive: true, ${keys} $1resources: [{ service: /db }, `,
       ]);
       const part = listComponents(at).find(({ kind, name }) => kind === 'node' && name === 'alpha')!;
-      const trial = await runAuditCase(at, { parts: [part], faults: part.ways[0]! });
-      expect(findSinglePointsOfFailure(at, [trial]).find(({ kind }) => kind === 'node')?.cure).toBe(cure);
+      const caseResult = await runAuditCase(at, { parts: [part], faults: part.ways[0]! });
+      expect(findSinglePointsOfFailure(at, [caseResult]).find(({ kind }) => kind === 'node')?.cure).toBe(cure);
     },
   );
 
@@ -175,15 +175,15 @@ describe('audited components', { tags: 'release' }, () => {
       [/\n {4}public: \{ primary: eth0, standby: \[eth1\], address: 10.77.0.2\/24 \}/, capacity],
     );
     const [part] = listComponents(narrow).filter(({ kind, name }) => kind === 'node' && name === 'alpha');
-    const trial = await runAuditCase(narrow, { parts: [part!], faults: part!.ways[0]! });
-    expect(findSinglePointsOfFailure(narrow, [trial]).find(({ kind }) => kind === 'node')?.cure).toBe(cure);
+    const caseResult = await runAuditCase(narrow, { parts: [part!], faults: part!.ways[0]! });
+    expect(findSinglePointsOfFailure(narrow, [caseResult]).find(({ kind }) => kind === 'node')?.cure).toBe(cure);
   });
 
   it('an audit of a single server recommends adding a second node', async () => {
     const lone = sampleSituation(LONE);
     const [part] = listComponents(lone).filter(({ kind }) => kind === 'node');
-    const trial = await runAuditCase(lone, { parts: [part!], faults: part!.ways[0]! });
-    expect(findSinglePointsOfFailure(lone, [trial])).toMatchObject([
+    const caseResult = await runAuditCase(lone, { parts: [part!], faults: part!.ways[0]! });
+    expect(findSinglePointsOfFailure(lone, [caseResult])).toMatchObject([
       { name: 'alpha', cure: expect.stringMatching(/^Add a second node/) as string },
     ]);
   });

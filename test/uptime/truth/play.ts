@@ -83,7 +83,7 @@ class Observer {
     if (this.#samples.length % SAMPLES_PER_ALIVE_MARK === 0) this.cluster.markAlive(this.node);
   }
 
-  claims({ input }: Site): Claims {
+  claims({ situation }: Site): Claims {
     const { lab, journals } = this.cluster;
     const timeOf = (iso: string) => lab.toScenarioTime(Date.parse(iso) - SIMULATION_START);
     const periodOf = ({ time, ms }: { time: string; ms: number }) => ({
@@ -92,7 +92,7 @@ class Observer {
     });
     const report = this.cluster.report(this.node).packages[0]!;
     const daemon = { status: this.#status };
-    const snapshot = { ...input, daemon, accounts: new Map(), attachments: new Map(), matrices: [] };
+    const snapshot = { ...situation, daemon, accounts: new Map(), attachments: new Map(), matrices: [] };
     const [packages] = buildTimelineLaneGroups(snapshot as unknown as ConsoleSnapshot, this.#console.own);
     const shiftMs = lab.now() - this.#status.now;
     return {

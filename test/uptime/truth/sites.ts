@@ -26,7 +26,7 @@ export const SITE_SHAPES = {
 export type SiteName = keyof typeof SITE_SHAPES;
 
 export interface Site {
-  input: WhatIfSituation;
+  situation: WhatIfSituation;
   scenario: Scenario;
 }
 
@@ -75,7 +75,7 @@ export function buildSite(name: SiteName): Site {
   const config = configOf(SITE_SHAPES[name]);
   const written = namedClusterScenarioSchema.parse({ title: name, cluster: 'cluster.yaml', steps: [], until: '1s' });
   return {
-    input: whatIfInputFromConfig(config, 'cluster.yaml'),
+    situation: whatIfInputFromConfig(config, 'cluster.yaml'),
     scenario: withNamedCluster({ ...written, name }, config, 'cluster.yaml'),
   };
 }
@@ -100,15 +100,15 @@ const COMMANDS = [
 ];
 
 /** Lists every fault that `baton audit` tries at the site, and a few faults and commands that it does not try. */
-export function listPlays({ input, scenario }: Site): Play[] {
-  const components = [...listComponents(input), ...listServiceComponents(input.cluster, { vip: 'alpha' })];
+export function listPlays({ situation, scenario }: Site): Play[] {
+  const components = [...listComponents(situation), ...listServiceComponents(situation.cluster, { vip: 'alpha' })];
   const ways = [...components.flatMap((it) => it.ways), ...FAULTS_BEYOND_AUDIT.map((fault) => [fault])];
   const maintenance = { command: 'cluster halt --keep-packages', undo: 'cluster run' };
-  const commands = input.cluster.quorum === 'none' ? COMMANDS : [...COMMANDS, maintenance];
+  const commands = situation.cluster.quorum === 'none' ? COMMANDS : [...COMMANDS, maintenance];
   return [
     ...ways.map((way) => ({
       name: way.join(' + '),
-      faults: way.flatMap((fault) => toLabFaults(input, scenario.topology, fault)),
+      faults: way.flatMap((fault) => toLabFaults(situation, scenario.topology, fault)),
     })),
     ...commands.map((it) => ({ name: it.command, ...it })),
     { name: 'move, then restart alpha', command: 'package move vip beta', laterFault: 'restart alpha' },

@@ -24,7 +24,7 @@ for (const name of Object.keys(SITE_SHAPES) as SiteName[]) {
   describe(`at the site ${name}`, { tags: SITES_IN_CI.includes(name) ? [] : [RELEASE_TAG] }, () => {
     test.each(plays)('baton agrees with its clients about $name', async (play) => {
       const { truth, claims } = await perform(site, play);
-      const found = findDisagreements(truth, claims, site.input.cluster.timing);
+      const found = findDisagreements(truth, claims, site.situation.cluster.timing);
       const accepted = acceptedHere.filter((it) => it.plays.includes(play.name)).map(({ kind }) => kind);
       expect([...found.keys()].sort(), [...found.values()].join('\n')).toEqual(accepted.sort());
     });

@@ -33,17 +33,15 @@ export function topologyView(snapshot: ConsoleSnapshot): Markup {
 
 function nodeDiagram(snapshot: ConsoleSnapshot): Markup {
   const { status } = snapshot.daemon;
-  const setting = buildTopologyModel(snapshot);
+  const layout = buildTopologyModel(snapshot);
   const data: TopologyData = {
     title: 'Topology of switches, nodes and interfaces',
-    setting,
-    marks: partMarks(snapshot, setting),
+    layout,
+    marks: partMarks(snapshot, layout),
     toneOf: (node) => (isNodeOnline(status, node) ? nodeDisplayColor(snapshot, node) : 'quiet'),
     // A node that is not online has its state in a badge, and needs no note.
     notes: Object.fromEntries(
-      setting.nodes
-        .filter(({ name }) => isNodeOnline(status, name))
-        .map(({ name }) => [name, nodeNote(snapshot, name)]),
+      layout.nodes.filter(({ name }) => isNodeOnline(status, name)).map(({ name }) => [name, nodeNote(snapshot, name)]),
     ),
     netClasses: (net) => netClasses(snapshot.cluster, net),
     nicState: (node, { name, role }) => {
@@ -85,7 +83,7 @@ function switchChips({ wiring, daemon: { status } }: ConsoleSnapshot): Markup[] 
   });
 }
 
-function partMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<string, DiagramElementMark> {
+function partMarks(snapshot: ConsoleSnapshot, layout: ScenarioLayout): Map<string, DiagramElementMark> {
   const { status } = snapshot.daemon;
   const marks = new Map<string, DiagramElementMark>();
   const mark = (
@@ -94,7 +92,7 @@ function partMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<stri
     badges: string[] = [],
     state: DiagramElementMark['state'] = 'broken',
   ): void => void marks.set(diagramElementKey(part), { state, badges, text });
-  for (const { name: node, nics } of setting.nodes) {
+  for (const { name: node, nics } of layout.nodes) {
     const { tone, text } = nodeDisplayState(status, node);
     if (tone !== 'good') mark({ kind: 'node', name: node }, text, [text], tone === 'bad' ? 'broken' : 'noted');
     for (const { name: nic } of nics) {
@@ -109,9 +107,9 @@ function partMarks(snapshot: ConsoleSnapshot, setting: ScenarioLayout): Map<stri
   }
   // The worst fault of a part is marked last. The diagram draws the state `repaired` in amber.
   for (const fault of faultMarks(snapshot).toReversed())
-    for (const part of partsAt(fault, setting))
+    for (const part of partsAt(fault, layout))
       mark(part, fault.text, [fault.label], fault.state === 'dead' ? 'broken' : 'repaired');
-  for (const port of setting.nodes.flatMap(({ name, nics }) =>
+  for (const port of layout.nodes.flatMap(({ name, nics }) =>
     nics.flatMap((nic) => bondPortsOf(snapshot, name, nic.name)),
   )) {
     const fault = portMark(port);

@@ -36,7 +36,7 @@ export function recordBackupFrame(
 ): void {
   const { env, state, now } = context;
   if (readEtherType(bytes) !== ETHERTYPE_POLL || bytes[14] !== POLL_VERSION) return;
-  const poll = decodePoll(bytes, state.clusterTag, env.seal, acceptedKeys(state));
+  const poll = decodePoll(bytes, state.clusterTag, env.hmac, acceptedKeys(state));
   if (typeof poll === 'string' || poll.kind === 'answer' || poll.net !== nic.net) return;
   // `nicKey` caches its results forever, so it must not see names that the configuration lacks.
   if (!(`${poll.node}/${poll.nic}` in state.netOf)) return;

@@ -77,7 +77,7 @@ export function sendMemberPolls(
   const envelope = {
     cluster: env.cluster.name,
     source: env.host[nic.nic]!.mac,
-    seal: env.seal,
+    hmac: env.hmac,
     key: keyForMulticast(state),
   };
   for (const port of members)
@@ -93,7 +93,7 @@ export function recordMemberPoll(
   port: PortState,
   bytes: Uint8Array,
 ): void {
-  const poll = decodeMemberPoll(bytes, state.clusterTag, env.seal, acceptedKeys(state));
+  const poll = decodeMemberPoll(bytes, state.clusterTag, env.hmac, acceptedKeys(state));
   // The ordinary polls of the same sender already count a wrong key or cluster.
   if (typeof poll === 'string') return;
   const key = nicKey(poll.node, poll.nic);

@@ -85,7 +85,7 @@ export function sendPollFrame(context: HealthContext, net: NetState, nic: NicSta
     sessions: forPeers ? listPeerSessionsForPollFrame(context, net) : [],
     rows: forPeers ? buildConnectivityRows(context, net, nic) : [],
   };
-  const bytes = encodePoll(poll, env.cluster.name, destination, observed.mac, env.seal, key);
+  const bytes = encodePoll(poll, env.cluster.name, destination, observed.mac, env.hmac, key);
   nic.sent = {
     text: String.fromCharCode.apply(null, bytes as unknown as number[]),
     poll: { ...poll, sessions: [], rows: [] },

@@ -31,7 +31,7 @@ export function handleProbeFrame(
   { bytes, hostDelayMs = 0 }: FrameInput,
 ): void {
   const { env, state } = context;
-  const probe = decodeLinkProbeFrame(bytes, state.clusterTag, env.seal, acceptedKeys(state));
+  const probe = decodeLinkProbeFrame(bytes, state.clusterTag, env.hmac, acceptedKeys(state));
   if (typeof probe === 'string') return countDroppedInput(state, probe);
   // Only the time on the wire counts, so the probe is taken to have been sent that much later.
   probe.time += hostDelayMs;

@@ -19,7 +19,7 @@ type RegisterContents = Extract<ArbiterRegisterResponse, { outcome: 'done' | 're
 /** Describes how the arbiter's state has gone backward compared with `known`. Returns null if it has not. */
 export function describeArbiterRollback(
   known: LastSeenArbiterState | null,
-  { stamp, record }: RegisterContents,
+  { stamp: token, record }: RegisterContents,
 ): string | null {
   if (known?.storageId !== record.storageId) return null;
   const { version } = record.document;
@@ -27,14 +27,14 @@ export function describeArbiterRollback(
   if (compareVersions(version, known.version) < 0)
     return `its cluster state went back from version ${versionText(known.version)} to ${versionText(version)}`;
   if (record.beat < known.beat) return `its write counter went back from ${known.beat} to ${record.beat}`;
-  if (stamp.created === known.stamp.created && isLess(stamp.modified, known.stamp.modified))
-    return `its revision went back from ${known.stamp.modified} to ${stamp.modified}`;
+  if (token.created === known.stamp.created && isLess(token.modified, known.stamp.modified))
+    return `its revision went back from ${known.stamp.modified} to ${token.modified}`;
   return null;
 }
 
-export function snapshotArbiter({ stamp, record }: RegisterContents): LastSeenArbiterState {
-  const { storageId, term, beat, document } = record;
-  return { storageId, stamp, term, beat, version: document.version };
+export function snapshotArbiter({ stamp: token, record }: RegisterContents): LastSeenArbiterState {
+  const { storageId, term, beat, document: clusterState } = record;
+  return { storageId, stamp: token, term, beat, version: clusterState.version };
 }
 
 function versionText({ term, revision }: StateVersion): string {

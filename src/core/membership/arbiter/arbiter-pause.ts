@@ -20,12 +20,12 @@ import {
  * Remembers the coordinator's state when its majority lease expires. A coordinator that has had no majority since it was
  * elected or resumed does not resume, or an arbiter that can only be read would let it remain coordinator.
  */
-export function suspendOffice({ env, state }: MembershipContextWithoutActions, election: CoordinatorState): void {
+export function suspendOffice({ env, state }: MembershipContextWithoutActions, coordinator: CoordinatorState): void {
   const { arbiter, record, contact } = state;
-  if (arbiter === null || majorityLeaseEnd(env, state, election) <= election.since) return;
+  if (arbiter === null || majorityLeaseEnd(env, state, coordinator) <= coordinator.since) return;
   const version = clusterStateVersionInRecord(record);
   arbiter.suspended = {
-    election,
+    election: coordinator,
     term: record.term,
     version,
     silentSince: contact.silentSince,
@@ -45,14 +45,14 @@ export function hasSuspendedOffice({ env, state }: MembershipContextWithoutActio
 /** Resumes if possible. The caller has already adopted any higher term or newer state from the arbiter's answer. */
 export function resumeOffice(context: MembershipContextWithoutActions, arbiter: ArbiterState): void {
   const { state } = context;
-  const election = hasSuspendedOffice(context) ? arbiter.suspended!.election : null;
+  const coordinator = hasSuspendedOffice(context) ? arbiter.suspended!.election : null;
   delete arbiter.suspended;
-  if (election === null || !mayActAsCoordinator(context)) return;
+  if (coordinator === null || !mayActAsCoordinator(context)) return;
   const isPresent = (voter: VoterKey): boolean => {
     const [name = '', storageId] = voter.split('/');
     if (name === ARBITER_VOTER_NAME) return storageId === arbiter.storageId;
     return voter === selfVoterKey(context) || state.peers[name]?.health === 'alive';
   };
   if (!isQuorum(state.record.document!.voters, isPresent)) return;
-  resumeAsCoordinator(context, election);
+  resumeAsCoordinator(context, coordinator);
 }

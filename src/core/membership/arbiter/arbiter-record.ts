@@ -22,8 +22,8 @@ export interface ArbiterRecord {
 
 /** Validates a record that was read from the arbiter. Returns null if it is not a valid baton record. */
 export function parseArbiterRecord(value: ArbiterRecord): ArbiterRecord | null {
-  const { storageId, term, votedFor, document, beat } = value as Partial<ArbiterRecord>;
-  const read = parseClusterState(document);
+  const { storageId, term, votedFor, document: clusterState, beat } = value as Partial<ArbiterRecord>;
+  const read = parseClusterState(clusterState);
   const voted = votedFor === null ? null : parseVoter(votedFor);
   if (typeof storageId !== 'string' || typeof beat !== 'number' || read === null) return null;
   if (parseStateVersion({ term, revision: 0 }) === null || (votedFor !== null && voted === null)) return null;

@@ -49,10 +49,10 @@ export function bestClientReachInOwnPartition(
   health: HealthPort,
 ): ClientReachability {
   const { env, state, now } = context;
-  const { orders } = state.record.document ?? {};
+  const { orders: overrides } = state.record.document ?? {};
   const isEligible = (node: string): boolean =>
-    orders?.haltedNodes.includes(node) !== true &&
-    orders?.removedNodes.includes(node) !== true &&
+    overrides?.haltedNodes.includes(node) !== true &&
+    overrides?.removedNodes.includes(node) !== true &&
     (node === env.self.name || isInSamePartition(context, node));
   let best = 0;
   for (const { nodes, nets, checked } of packageScopes(env.cluster)) {

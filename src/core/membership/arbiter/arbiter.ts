@@ -116,8 +116,8 @@ export function arbiterVoterKey({ arbiter }: MembershipState): VoterKey | null {
   return seen ? voterKey({ name: ARBITER_VOTER_NAME, storageId: seen.record.storageId }) : null;
 }
 
-function isUpToDate(state: MembershipState, { document }: ArbiterRecord): boolean {
-  return compareVersions(clusterStateVersionInRecord(state.record), document.version) >= 0;
+function isUpToDate(state: MembershipState, { document: clusterState }: ArbiterRecord): boolean {
+  return compareVersions(clusterStateVersionInRecord(state.record), clusterState.version) >= 0;
 }
 
 /**
@@ -233,11 +233,11 @@ function requestVote(
  * That state reaches the arbiter only together with the deciding vote, so no other node can write one in this term.
  */
 function recordWithVote(context: MembershipContextWithoutActions, seen: ArbiterRecord): ArbiterRecord {
-  const { term, document } = context.state.record;
+  const { term, document: clusterState } = context.state.record;
   const record = { ...seen, term, votedFor: selfVoter(context) };
   if (!isSlowArbiterDecisive(context)) return record;
-  const version = { term, revision: document!.version.revision + 1 };
-  return { ...record, document: { ...document!, version }, beat: seen.beat + 1 };
+  const version = { term, revision: clusterState!.version.revision + 1 };
+  return { ...record, document: { ...clusterState!, version }, beat: seen.beat + 1 };
 }
 
 /** Rule A10: counts the vote that has just elected this node as the arbiter's first acknowledgment. */
@@ -256,14 +256,14 @@ function countVoteAsAck(context: MembershipContext, arbiter: ArbiterState): void
  * nodes' recent replies do not form a quorum, or the arbiter's cluster state is out of date (rule A2). A missing
  * arbiter key is recreated (rule A6).
  */
-function requestAck(context: MembershipContext, election: CoordinatorState, arbiter: ArbiterState): boolean {
+function requestAck(context: MembershipContext, coordinator: CoordinatorState, arbiter: ArbiterState): boolean {
   const { state, now } = context;
-  const { document, term } = state.record;
+  const { document: clusterState, term } = state.record;
   // A node repairs its block on an arbiter disk from its own record, so the block must never be ahead of that record.
   const mayBeAhead = arbiter.disk === null && !arbiter.missing && mayActAsCoordinator(context);
-  if (document === null || !(isRecordOnDisk(state) || mayBeAhead) || now < arbiter.pauseUntil) return false;
+  if (clusterState === null || !(isRecordOnDisk(state) || mayBeAhead) || now < arbiter.pauseUntil) return false;
   if (arbiter.missing) {
-    initializeArbiter(context, arbiter, () => document, { for: 'look' });
+    initializeArbiter(context, arbiter, () => clusterState, { for: 'look' });
     return true;
   }
   const { seen } = arbiter;
@@ -271,9 +271,9 @@ function requestAck(context: MembershipContext, election: CoordinatorState, arbi
     readArbiter(context, arbiter);
     return true;
   }
-  if (!needsAck(context, election)) return false;
+  if (!needsAck(context, coordinator)) return false;
   if (arbiter.disk !== null) {
-    const request = buildDiskWrite(context, arbiter.disk, 'coordinator', document);
+    const request = buildDiskWrite(context, arbiter.disk, 'coordinator', clusterState);
     sendArbiterRequest(context, arbiter, request, { for: 'ack' });
     return true;
   }
@@ -282,21 +282,21 @@ function requestAck(context: MembershipContext, election: CoordinatorState, arbi
     storageId,
     term,
     votedFor: seen.record.term === term ? votedFor : null,
-    document,
+    document: clusterState,
     beat: beat + 1,
   };
   sendArbiterRequest(context, arbiter, { ask: 'write', expect: seen.stamp, record }, { for: 'ack' });
   return true;
 }
 
-function needsAck({ env, state, now }: MembershipContextWithoutActions, election: CoordinatorState): boolean {
-  const { document, term } = state.record;
+function needsAck({ env, state, now }: MembershipContextWithoutActions, coordinator: CoordinatorState): boolean {
+  const { document: clusterState, term } = state.record;
   const { seen, lostWrites, triedAt } = state.arbiter!;
-  if (document === null || !seen || seen.record.term > term) return false;
-  if (compareVersions(seen.record.document.version, document.version) < 0) return true;
+  if (clusterState === null || !seen || seen.record.term > term) return false;
+  if (compareVersions(seen.record.document.version, clusterState.version) < 0) return true;
   const isNode = (voter: VoterKey): boolean => !voter.startsWith(`${ARBITER_VOTER_NAME}/`);
   const arbiter = arbiterVoterKey(state);
-  const own = arbiter === null ? undefined : election.acked[arbiter];
+  const own = arbiter === null ? undefined : coordinator.acked[arbiter];
   // The arbiter's last acknowledgment is still fresh, so the next one can wait for the next heartbeat.
   if (own !== undefined && now - own.sentAt < env.cluster.timing.heartbeatMs) return false;
   const testEveryMs =
@@ -305,8 +305,8 @@ function needsAck({ env, state, now }: MembershipContextWithoutActions, election
   if (lostWrites > 0 && now - triedAt >= env.cluster.timing.nodeTimeoutMs) return true;
   const { counts, freshMs } = writePolicyForLatency(env, state.arbiter!);
   return !isQuorum(
-    document.voters,
-    (voter) => (counts === 'all' || isNode(voter)) && now - (election.acked[voter]?.sentAt ?? NEVER) < freshMs,
+    clusterState.voters,
+    (voter) => (counts === 'all' || isNode(voter)) && now - (coordinator.acked[voter]?.sentAt ?? NEVER) < freshMs,
   );
 }
 

@@ -64,7 +64,7 @@ export function buildDiskWrite(
   context: MembershipContextWithoutActions,
   disk: DiskArbiterLocalState,
   role: ArbiterDiskBlock['role'],
-  document: ClusterState,
+  clusterState: ClusterState,
   term = context.state.record.term,
 ): DiskWriteRequest {
   const { env, state } = context;
@@ -72,11 +72,11 @@ export function buildDiskWrite(
   if (role === 'coordinator') disk.beat++;
   if (role === 'candidate') disk.stoodIn = term;
   const { beat, writes } = disk;
-  const block: ArbiterDiskBlock = { term, role, beat, run: runOf(env), writes, version: document.version };
+  const block: ArbiterDiskBlock = { term, role, beat, run: runOf(env), writes, version: clusterState.version };
   // A voter that has lost no state may repair its damaged block, because it stored the content locally before writing
   // it (rule P1).
   const mend = state.record.document !== null && isVoter(state.record.document.voters, selfVoter(context));
-  return { ask: 'put', storageId: disk.storageId, block, document, mend };
+  return { ask: 'put', storageId: disk.storageId, block, document: clusterState, mend };
 }
 
 function runOf({ incarnation }: NodeEnvironment): string {
@@ -135,7 +135,7 @@ export function writeToRefreshOwnDiskBlock(
  */
 export function checkDiskWriteForConflicts(
   self: string,
-  { block, document }: Pick<DiskWriteRequest, 'block' | 'document'>,
+  { block, document: clusterState }: Pick<DiskWriteRequest, 'block' | 'document'>,
   blocks: Blocks,
 ): DiskWriteResult {
   const own = blocks[self];
@@ -148,7 +148,7 @@ export function checkDiskWriteForConflicts(
     // A coordinator's term is decided, and the other block may be that of the node from which it took the role (rule H3).
     const isRival = other.term === block.term && other.role !== 'none' && block.role !== 'coordinator';
     if (other.term > block.term || isRival) return LOST;
-    if (compareVersions(other.version, document.version) > 0) return LOST;
+    if (compareVersions(other.version, clusterState.version) > 0) return LOST;
   }
   return WON;
 }
@@ -195,11 +195,17 @@ export function diskReadToArbiterResponse(
   disk.blocks = view.blocks;
   disk.beat = Math.max(disk.beat, own?.beat ?? 0);
   disk.writes = Math.max(disk.writes, own?.writes ?? 0);
-  const { storageId, document, blocks } = view;
-  if (document === null) return { outcome: 'missing' };
+  const { storageId, document: clusterState, blocks } = view;
+  if (clusterState === null) return { outcome: 'missing' };
   const known = Object.entries(blocks).flatMap(([node, block]) => (block === null ? [] : [{ node, ...block }]));
   const term = Math.max(...known.map((block) => block.term));
-  const record = { storageId, term, votedFor: null, document, beat: Math.max(...known.map(({ beat }) => beat)) };
+  const record = {
+    storageId,
+    term,
+    votedFor: null,
+    document: clusterState,
+    beat: Math.max(...known.map(({ beat }) => beat)),
+  };
   const otherBlocks = known.filter(({ node }) => node !== self).map(({ node, run, beat }) => [node, run, beat]);
   const stamp = { created: storageId, modified: JSON.stringify(otherBlocks) };
   if (request.ask !== 'put') return { outcome: 'done', stamp, record };
@@ -235,10 +241,10 @@ function findBlockProblem(
 }
 
 /** Validates a disk view from a driver or a recording. Returns null if it is invalid. */
-function parseView({ storageId, blocks, document }: ArbiterDiskReadResult): ArbiterDiskReadResult | null {
-  const read = document === null ? null : parseClusterState(document);
+function parseView({ storageId, blocks, document: clusterState }: ArbiterDiskReadResult): ArbiterDiskReadResult | null {
+  const read = clusterState === null ? null : parseClusterState(clusterState);
   if (typeof storageId !== 'string' || !/^[0-9a-f]{32}$/.test(storageId)) return null;
-  if (document !== null && read === null) return null;
+  if (clusterState !== null && read === null) return null;
   if (typeof blocks !== 'object' || blocks === null) return null;
   const known: Blocks = {};
   for (const [node, value] of Object.entries(blocks)) {

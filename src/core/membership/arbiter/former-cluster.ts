@@ -22,9 +22,9 @@ export interface FormerCluster {
 export function findOldClusterOnArbiter(context: MembershipContextWithoutActions): FormerCluster | null {
   const { state } = context;
   const { arbiter, record } = state;
-  const document = arbiter?.seen?.record.document;
-  if (record.document !== null || !arbiter || !document || mayAdoptClusterState(context, document)) return null;
+  const clusterState = arbiter?.seen?.record.document;
+  if (record.document !== null || !arbiter || !clusterState || mayAdoptClusterState(context, clusterState)) return null;
   if (nodesBlockingFormation(context).length > 0) return null;
   const command = arbiter.disk === null ? 'baton arbiter clear' : 'baton arbiter clear && baton arbiter init';
-  return { nodes: voterNames(document.voters.next).filter((name) => name !== ARBITER_VOTER_NAME), command };
+  return { nodes: voterNames(clusterState.voters.next).filter((name) => name !== ARBITER_VOTER_NAME), command };
 }

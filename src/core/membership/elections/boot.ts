@@ -70,17 +70,17 @@ export function endBootWaitIfLeased(context: MembershipContext): void {
  * Rule E11: returns the configured voters for which this node waits before it campaigns. The list is empty if it need
  * not wait.
  */
-export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): string[] {
+export function votersAwaitedAfterBoot(context: MembershipContextWithoutActions, clusterState: ClusterState): string[] {
   const { env, state } = context;
   if (!state.boot.hasBooted || env.cluster.nodes.length === 1) return [];
-  const forced = nodesForcedWithoutThisNode(context, document);
+  const forced = nodesForcedWithoutThisNode(context, clusterState);
   if (forced.length > 0) return forced;
   const configured = [
-    ...eligibleNodeNames(env, document),
+    ...eligibleNodeNames(env, clusterState),
     ...(hasVotingArbiter(env.cluster) ? [ARBITER_VOTER_NAME] : []),
   ];
   const unheard = configured.filter((name) => !isHeard(context, name));
-  const isOnlyVoter = isQuorum(document.voters, (voter) => voter === selfVoterKey(context));
+  const isOnlyVoter = isQuorum(clusterState.voters, (voter) => voter === selfVoterKey(context));
   // Half is enough if others vote too, so that two nodes of three can start while their arbiter is down.
   const isEnough = 2 * unheard.length < configured.length + (isOnlyVoter ? 0 : 1);
   return isEnough ? [] : unheard;

@@ -82,8 +82,8 @@ export function formClusterIfAllPresent(context: MembershipContext): void {
 }
 
 export function logClusterFormed({ env, state, now, out }: MembershipContext, cause: Cause): void {
-  const { document } = state.record;
-  const voters = document?.voters.next.map(({ name }) => name) ?? [];
+  const { document: clusterState } = state.record;
+  const voters = clusterState?.voters.next.map(({ name }) => name) ?? [];
   const evidence = {
     version: formatStateVersion(clusterStateVersionInRecord(state.record)),
     voters,
@@ -111,15 +111,20 @@ function presentVoters(context: MembershipContextWithoutActions): Voter[] {
  * coordinator.
  */
 export function distributeInitialState({ env, state, now }: MembershipContextWithoutActions): void {
-  const document = state.durable?.document;
-  if (!document || document.version.revision !== 0 || state.election.role === 'coordinator' || !isRecordOnDisk(state))
+  const clusterState = state.durable?.document;
+  if (
+    !clusterState ||
+    clusterState.version.revision !== 0 ||
+    state.election.role === 'coordinator' ||
+    !isRecordOnDisk(state)
+  )
     return;
   if (now < state.campaign.resendFoundingAt) return;
   const { heartbeatMs } = env.cluster.timing;
-  for (const { name, storageId } of document.voters.next) {
+  for (const { name, storageId } of clusterState.voters.next) {
     const { health, header } = state.peers[name] ?? {};
     if (health !== 'alive' || header?.storageId !== storageId || header.version.term >= 0) continue;
-    inlineOrChunkClusterState(state, name, document, { isFounding: true, term: state.record.term });
+    inlineOrChunkClusterState(state, name, clusterState, { isFounding: true, term: state.record.term });
     sentFoundingState(state.campaign, heartbeatMs, now);
   }
 }
@@ -153,8 +158,8 @@ export function whyForceStartIsRefused({ env, state, now }: MembershipContextWit
 }
 
 /** Returns the cluster state without the marks of `quorum: none`. */
-export function withQuorum(document: ClusterState): ClusterState {
-  const content = { ...document };
+export function withQuorum(clusterState: ClusterState): ClusterState {
+  const content = { ...clusterState };
   delete content.alone;
   delete content.toQuorum;
   return content;
@@ -189,12 +194,17 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   if (hasArbiter && hasVotingArbiter(env.cluster))
     voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
   // A node that has lost its state continues from the arbiter's copy.
-  const document = stored ?? state.arbiter?.seen?.record.document ?? null;
+  const clusterState = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);
   bringElectionForwardTo(state.campaign, now);
   const isPresent = (voter: VoterKey): boolean => present.includes(voter);
   // The awaited voters may have been forced earlier (rule E11), and this force must outrank that one.
-  if (document !== null && document.alone !== true && !awaitedVoters && isQuorum(document.voters, isPresent)) {
+  if (
+    clusterState !== null &&
+    clusterState.alone !== true &&
+    !awaitedVoters &&
+    isQuorum(clusterState.voters, isPresent)
+  ) {
     const names = voters
       .map(({ name }) => name)
       .filter((name) => name !== env.self.name && name !== ARBITER_VOTER_NAME);
@@ -204,13 +214,13 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   }
   const terms = Object.values(state.peers).map(({ header }) => header?.term ?? 0);
   const knownTerm = Math.max(state.record.term, state.arbiter?.seen?.record.term ?? 0, ...terms);
-  const version = { term: forcedTerm(env, knownTerm, document?.version.revision ?? 0, unixMs), revision: 0 };
+  const version = { term: forcedTerm(env, knownTerm, clusterState?.version.revision ?? 0, unixMs), revision: 0 };
   if (state.election.role !== 'follower') becomeFollower(context);
   adoptClusterState(
     context,
-    document === null
+    clusterState === null
       ? initialClusterState(env, version, voters)
-      : { ...withQuorum(document), version, voters: { next: voters }, lentVoters: undefined },
+      : { ...withQuorum(clusterState), version, voters: { next: voters }, lentVoters: undefined },
   );
   logClusterFormed(context, 'forced');
   return null;

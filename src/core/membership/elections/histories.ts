@@ -36,15 +36,15 @@ function nextOwnRange({ env, state }: MembershipContextWithoutActions): number {
 }
 
 /** Rule E12: returns the term in which this node campaigns. */
-export function termOfNextElection(context: MembershipContextWithoutActions, document: ClusterState): number {
-  return isInForeignTerm(context, document) ? nextOwnRange(context) : context.state.record.term + 1;
+export function termOfNextElection(context: MembershipContextWithoutActions, clusterState: ClusterState): number {
+  return isInForeignTerm(context, clusterState) ? nextOwnRange(context) : context.state.record.term + 1;
 }
 
 /** Rule E12: returns whether a peer with a later forced state has just come online, which an election would overrule. */
-export function yieldsToForcedPeer(context: MembershipContextWithoutActions, document: ClusterState): boolean {
+export function yieldsToForcedPeer(context: MembershipContextWithoutActions, clusterState: ClusterState): boolean {
   const { env, state, now } = context;
-  if (!isInForeignTerm(context, document)) return false;
-  return nodesForcedWithoutThisNode(context, document).some((node) => {
+  if (!isInForeignTerm(context, clusterState)) return false;
+  return nodesForcedWithoutThisNode(context, clusterState).some((node) => {
     const { health, aliveAt } = state.peers[node]!;
     const isOnline = health === 'alive' || health === 'suspect';
     return isOnline && now < aliveAt + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs;
@@ -52,10 +52,11 @@ export function yieldsToForcedPeer(context: MembershipContextWithoutActions, doc
 }
 
 /** Rule E13: ends this coordinator's term, in which the node has sent an append too. */
-export function handleRivalCoordinator(context: MembershipContext, election: CoordinatorState, node: string): void {
+export function handleRivalCoordinator(context: MembershipContext, coordinator: CoordinatorState, node: string): void {
   const { env, state, now } = context;
   // An append that was sent before the role was passed on can arrive afterward (rule H2).
-  const mayBeLate = election.inheritedLeaseEnd !== undefined && now < election.since + env.cluster.timing.nodeTimeoutMs;
+  const mayBeLate =
+    coordinator.inheritedLeaseEnd !== undefined && now < coordinator.since + env.cluster.timing.nodeTimeoutMs;
   if (state.kind !== 'voting' || mayBeLate || state.peers[node]?.header?.role !== 'coordinator') return;
   noteRivalCoordinator(context, { peer: node, term: state.record.term });
   followHigherTerm(context, nextOwnRange(context));
@@ -72,10 +73,10 @@ export function clearRivalAlarmIfDue(context: MembershipContext): void {
  */
 export function endTermIfRecordDiverges(context: MembershipContext, offered: ClusterState | null): void {
   const { env, state, now } = context;
-  const { document, term } = state.record;
-  if (state.kind !== 'voting' || offered === null || document === null) return;
-  if (offered.version.term !== term || compareVersions(offered.version, document.version) > 0) return;
-  if (isDeepEqual(offered.voters, document.voters)) return;
+  const { document: clusterState, term } = state.record;
+  if (state.kind !== 'voting' || offered === null || clusterState === null) return;
+  if (offered.version.term !== term || compareVersions(offered.version, clusterState.version) > 0) return;
+  if (isDeepEqual(offered.voters, clusterState.voters)) return;
   followHigherTerm(context, nextOwnRange(context));
   scheduleElectionAt(state.campaign, now + HEAD_START_TIMEOUTS * env.cluster.timing.nodeTimeoutMs);
 }

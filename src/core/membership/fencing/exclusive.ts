@@ -78,14 +78,14 @@ export function watchdogResetAt({ cluster }: NodeEnvironment, { watchdogMs }: Pl
  * none.
  */
 export function findStorageUser(env: NodeEnvironment, state: MembershipState, name: string): FenceWait | null {
-  const { document } = state.record;
-  if (document === null || !exclusivePackages(env.cluster).has(name)) return null;
-  const { node: holder = null, isLetGo } = document.placements[name] ?? {};
+  const { document: clusterState } = state.record;
+  if (clusterState === null || !exclusivePackages(env.cluster).has(name)) return null;
+  const { node: holder = null, isLetGo } = clusterState.placements[name] ?? {};
   for (const { name: node } of env.cluster.nodes) {
     const peer = state.peers[node];
     const job = node === env.self.name ? env.jobs[name] : peer?.header?.jobs[name];
     const isHeard = node === env.self.name || isOnline(peer);
-    const cut = document.fences?.[node]?.cut;
+    const cut = clusterState.fences?.[node]?.cut;
     // A node that sends heartbeats has power, even if it was recorded as powered off.
     if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
     if (isHeard && job?.isUnclean) return { code: 'unclean', node, package: name };
@@ -93,7 +93,7 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
     if (isHeard) return { code: 'stop-unconfirmed', node, package: name };
     // A package that the cluster state has never placed may still be running on this peer, under another name or from a
     // cluster state that was lost.
-    if (job?.isUnclean || (holder === null && !document.orders.removedNodes.includes(node)))
+    if (job?.isUnclean || (holder === null && !clusterState.orders.removedNodes.includes(node)))
       return { code: 'may-still-run', node, package: name, needsConfirmation: true };
   }
   return null;

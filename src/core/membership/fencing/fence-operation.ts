@@ -32,7 +32,7 @@ const OVERDUE_MS: Ms = 2000;
 export interface FencingContext {
   env: NodeEnvironment;
   state: MembershipState;
-  election: CoordinatorState;
+  coordinator: CoordinatorState;
   now: Ms;
   out: Action[];
 }

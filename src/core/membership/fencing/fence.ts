@@ -180,11 +180,11 @@ type Markable = Pick<ClusterState, 'fences' | 'placements' | 'orders'>;
  */
 function desiredFenceRecords(
   { env, state }: MembershipContextWithoutActions,
-  { fences: present, placements, orders }: Markable,
+  { fences: present, placements, orders: overrides }: Markable,
 ): ClusterState['fences'] {
   const { self } = env;
   const { fencing } = state;
-  const removed = orders.removedNodes.filter((name) => Object.values(placements).every(({ node }) => node !== name));
+  const removed = overrides.removedNodes.filter((name) => Object.values(placements).every(({ node }) => node !== name));
   const marked: Record<string, FenceRecord> = { ...present };
   // Drop pending records from an earlier coordinator for this node and for removed nodes, because neither is ever
   // fenced.
@@ -203,9 +203,9 @@ function desiredFenceRecords(
 }
 
 /** Returns the cluster state with up-to-date fence records. */
-export function withFenceRecords<T extends Markable>(context: MembershipContextWithoutActions, document: T): T {
-  const { fences, ...rest } = document;
-  const wanted = desiredFenceRecords(context, document);
-  if (JSON.stringify(wanted) === JSON.stringify(fences)) return document;
+export function withFenceRecords<T extends Markable>(context: MembershipContextWithoutActions, clusterState: T): T {
+  const { fences, ...rest } = clusterState;
+  const wanted = desiredFenceRecords(context, clusterState);
+  if (JSON.stringify(wanted) === JSON.stringify(fences)) return clusterState;
   return (wanted === undefined ? rest : { ...rest, fences: wanted }) as T;
 }

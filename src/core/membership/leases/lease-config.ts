@@ -40,16 +40,16 @@ export function localConfigDigestAndLeaseExpiry({
  * Returns the cluster state without the placements, orders and locks of anything that this node's configuration no
  * longer lists.
  */
-export function withoutRemovedPackages({ cluster }: NodeEnvironment, document: ClusterState): ClusterState {
+export function withoutRemovedPackages({ cluster }: NodeEnvironment, clusterState: ClusterState): ClusterState {
   const named = new Set(cluster.packages.map(({ name }) => name));
   const ofNamed = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => named.has(name)));
-  const orders = { ...document.orders, packages: ofNamed(document.orders.packages) };
-  if (orders.locks) {
+  const overrides = { ...clusterState.orders, packages: ofNamed(clusterState.orders.packages) };
+  if (overrides.locks) {
     const keys = [...[...named].map((name) => `package ${name}`), ...cluster.nodes.map(({ name }) => `node ${name}`)];
-    orders.locks = Object.fromEntries(Object.entries(orders.locks).filter(([key]) => keys.includes(key)));
+    overrides.locks = Object.fromEntries(Object.entries(overrides.locks).filter(([key]) => keys.includes(key)));
   }
-  return { ...document, placements: ofNamed(document.placements), orders };
+  return { ...clusterState, placements: ofNamed(clusterState.placements), orders: overrides };
 }
 
 /**
@@ -57,11 +57,11 @@ export function withoutRemovedPackages({ cluster }: NodeEnvironment, document: C
  * the next revision, so that all nodes activate it, unless it is older than the cluster state's revision (rule F15).
  */
 export function adaptClusterStateToLocalConfig(env: NodeEnvironment, stored: ClusterState): ClusterState {
-  const document = withRevisionResumed(stored);
+  const clusterState = withRevisionResumed(stored);
   const { packages, fence } = env.cluster;
-  const { orders, placements: remaining } = withoutRemovedPackages(env, document);
+  const { orders: overrides, placements: remaining } = withoutRemovedPackages(env, clusterState);
   const placements = { ...remaining };
-  delete orders.kept;
+  delete overrides.kept;
   // If the new configuration no longer allows a package on its node, remove the placement, since that node stops
   // serving when its lease expires. With `fence: none` nothing blocks its addresses then, so the node has to confirm
   // the stop instead.
@@ -78,16 +78,16 @@ export function adaptClusterStateToLocalConfig(env: NodeEnvironment, stored: Clu
     const { watchdogMs } = watchdogTimeoutForPlacement(env.cluster, name);
     placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
   }
-  const adapted = { ...document, ...localConfigDigestAndLeaseExpiry(env), placements, orders };
-  if (hasOlderFile(env, document)) return withRevisionSuspended(document, adapted);
+  const adapted = { ...clusterState, ...localConfigDigestAndLeaseExpiry(env), placements, orders: overrides };
+  if (hasOlderFile(env, clusterState)) return withRevisionSuspended(clusterState, adapted);
   const resumes = stored.file?.suspended !== undefined && runsRevision(env.file, stored.file);
-  return resumes ? adapted : { ...adapted, ...ownRevision(env, document) };
+  return resumes ? adapted : { ...adapted, ...ownRevision(env, clusterState) };
 }
 
 /** Returns whether a coordinator has to adapt the cluster state to its configuration. */
-export function needsAdaptingToLocalConfig(env: NodeEnvironment, document: ClusterState): boolean {
-  if (!matchesLocalConfig(env, document)) return true;
-  return document.file?.suspended !== undefined && !hasOlderFile(env, document);
+export function needsAdaptingToLocalConfig(env: NodeEnvironment, clusterState: ClusterState): boolean {
+  if (!matchesLocalConfig(env, clusterState)) return true;
+  return clusterState.file?.suspended !== undefined && !hasOlderFile(env, clusterState);
 }
 
 /**
@@ -101,9 +101,12 @@ function hasOlderFile({ file }: NodeEnvironment, { file: applied }: ClusterState
 }
 
 /** Rule F15: returns the revision in whose place the cluster serves with this node's older file, or null. */
-export function suspendedRevision(env: NodeEnvironment, { record: { document } }: MembershipState): Revision | null {
-  if (document?.file?.suspended === undefined || needsAdaptingToLocalConfig(env, document)) return null;
-  const { number, since, id } = document.file;
+export function suspendedRevision(
+  env: NodeEnvironment,
+  { record: { document: clusterState } }: MembershipState,
+): Revision | null {
+  if (clusterState?.file?.suspended === undefined || needsAdaptingToLocalConfig(env, clusterState)) return null;
+  const { number, since, id } = clusterState.file;
   return { number, since, id };
 }
 
@@ -120,9 +123,9 @@ export function nextConfigRevision(
   return { number, since: { term: version.term, revision: version.revision + 1 }, id };
 }
 
-function ownRevision({ file, self }: NodeEnvironment, document: ClusterState): Pick<ClusterState, 'file'> {
-  if (file.revision === null && document.file === undefined) return {};
-  const revision = nextConfigRevision(document, file.revision, file.id);
+function ownRevision({ file, self }: NodeEnvironment, clusterState: ClusterState): Pick<ClusterState, 'file'> {
+  if (file.revision === null && clusterState.file === undefined) return {};
+  const revision = nextConfigRevision(clusterState, file.revision, file.id);
   const why = file.departs === 'went-back' && { why: 'no coordinator could be elected with the new configuration' };
   return { file: { ...revision, by: self.name, cause: why ? 'went-back' : 'own-file', ...why } };
 }
@@ -131,15 +134,18 @@ function ownRevision({ file, self }: NodeEnvironment, document: ClusterState): P
  * Rule F4: returns the addresses that a configuration change moves to another package, and that this node may not bring
  * up yet. The list is empty on a node that still runs the previous configuration.
  */
-export function addressesBlockedByConfigChange(env: NodeEnvironment, document: ClusterState | null): readonly string[] {
-  return (matchesLocalConfig(env, document) && document?.file?.barred) || NONE;
+export function addressesBlockedByConfigChange(
+  env: NodeEnvironment,
+  clusterState: ClusterState | null,
+): readonly string[] {
+  return (matchesLocalConfig(env, clusterState) && clusterState?.file?.barred) || NONE;
 }
 
 const NONE: readonly string[] = [];
 
 /** Returns whether leases granted under this cluster state belong to this node's configuration. */
-export function matchesLocalConfig({ cluster }: NodeEnvironment, document: ClusterState | null): boolean {
-  return document?.digest === cluster.digest;
+export function matchesLocalConfig({ cluster }: NodeEnvironment, clusterState: ClusterState | null): boolean {
+  return clusterState?.digest === cluster.digest;
 }
 
 /**
@@ -150,18 +156,19 @@ export function matchesLocalConfig({ cluster }: NodeEnvironment, document: Clust
 export function mayGrantLeases(
   env: NodeEnvironment,
   { committed, before }: { committed: StateVersion; before: ClusterState | null },
-  document: ClusterState | null,
+  clusterState: ClusterState | null,
 ): boolean {
-  if (document === null || committed.term !== document.version.term || !matchesLocalConfig(env, document)) return false;
-  return matchesLocalConfig(env, before) || compareVersions(committed, document.version) >= 0;
+  if (clusterState === null || committed.term !== clusterState.version.term || !matchesLocalConfig(env, clusterState))
+    return false;
+  return matchesLocalConfig(env, before) || compareVersions(committed, clusterState.version) >= 0;
 }
 
 /**
  * Returns the time after which leases under this cluster state have certainly expired. It is computed for both the
  * state's configuration and this node's, and the longer time is used.
  */
-export function maxLeaseExpiryMs({ cluster }: NodeEnvironment, document: ClusterState | null): Ms {
-  return Math.max(leaseExpiryBoundMs(cluster.timing), document?.overMs ?? 0);
+export function maxLeaseExpiryMs({ cluster }: NodeEnvironment, clusterState: ClusterState | null): Ms {
+  return Math.max(leaseExpiryBoundMs(cluster.timing), clusterState?.overMs ?? 0);
 }
 
 /**
@@ -169,8 +176,10 @@ export function maxLeaseExpiryMs({ cluster }: NodeEnvironment, document: Cluster
  * fetch it.
  */
 export function isConfigRevisionPendingLocally(env: NodeEnvironment, { record, fitness }: MembershipState): boolean {
-  const { document } = record;
+  const { document: clusterState } = record;
   return (
-    document !== null && hasOlderFile(env, document) && compareRevisions(document.file, fitness.unfetchedRevision) !== 0
+    clusterState !== null &&
+    hasOlderFile(env, clusterState) &&
+    compareRevisions(clusterState.file, fitness.unfetchedRevision) !== 0
   );
 }

@@ -158,11 +158,11 @@ export function handleHeartbeatHeader(
  * Fills in the epochs for which the header had no room. A node that has stored a placement reports on that placement,
  * because it forgets the failure of an earlier one as soon as it learns of the new one.
  */
-function withOmittedEpochs(header: HeartbeatHeader, node: string, document: ClusterState | null): HeartbeatHeader {
+function withOmittedEpochs(header: HeartbeatHeader, node: string, clusterState: ClusterState | null): HeartbeatHeader {
   for (const name in header.jobs) {
     const job = header.jobs[name]!;
     if (job.epoch !== null || (job.state === 'halted' && !job.failure)) continue;
-    const epoch = epochForNode(document?.placements[name], node);
+    const epoch = epochForNode(clusterState?.placements[name], node);
     if (epoch !== null && compareVersions(epoch, header.version) <= 0) job.epoch = epoch;
   }
   return header;

@@ -8,11 +8,14 @@ import { updateDurableRecord } from './durable.js';
  * Adopts a cluster state if it is newer than the stored one, and raises the term to at least that state's. A candidate
  * gives up, because it must not count its votes against a voter set that the coordinator of the same term has changed.
  */
-export function adoptClusterState(context: MembershipContext, document: ClusterState): boolean {
+export function adoptClusterState(context: MembershipContext, clusterState: ClusterState): boolean {
   const { state } = context;
-  if (compareVersions(document.version, clusterStateVersionInRecord(state.record)) <= 0) return false;
+  if (compareVersions(clusterState.version, clusterStateVersionInRecord(state.record)) <= 0) return false;
   if (state.election.role !== 'coordinator') abandonRole(state);
-  const { term } = document.version;
-  updateDurableRecord(context, term > state.record.term ? { document, term, votedFor: null } : { document });
+  const { term } = clusterState.version;
+  updateDurableRecord(
+    context,
+    term > state.record.term ? { document: clusterState, term, votedFor: null } : { document: clusterState },
+  );
   return true;
 }

@@ -22,7 +22,7 @@ export function clusterStateBytesMax({
   const names = nodes.map(({ name }) => name);
   const longest = names.reduce((a, b) => (b.length > a.length ? b : a), '');
   const voters = [...names, ARBITER_VOTER_NAME].map((name) => ({ name, storageId: '0'.repeat(32) }));
-  const orders: OperatorOverrides = {
+  const overrides: OperatorOverrides = {
     clusterHalted: false,
     haltedNodes: names,
     removedNodes: names,
@@ -35,7 +35,7 @@ export function clusterStateBytesMax({
     version: LARGEST_VERSION,
     voters: { next: voters, previous: voters },
     placements,
-    orders,
+    orders: overrides,
     digest,
     overMs: 86_400_000,
   };

@@ -333,7 +333,7 @@ function parseReasons(value: unknown): Record<string, PlacementReason> | undefin
   return reasons;
 }
 
-function parseOrders(value: unknown): OperatorOverrides | null {
+function parseOverrides(value: unknown): OperatorOverrides | null {
   if (!isRecord(value) || typeof value['clusterHalted'] !== 'boolean' || !isRecord(value['packages'])) return null;
   const { clusterHalted, haltedNodes, removedNodes } = value;
   if (!Array.isArray(haltedNodes) || !Array.isArray(removedNodes)) return null;
@@ -413,8 +413,8 @@ export function parseClusterState(value: unknown): ClusterState | null {
   const version = parseStateVersion(value['version']);
   const next = parseVoters(voters['next']);
   const previous = voters['previous'] === undefined ? undefined : parseVoters(voters['previous']);
-  const orders = parseOrders(value['orders']);
-  if (version === null || version.term < 0 || next === null || previous === null || orders === null) return null;
+  const overrides = parseOverrides(value['orders']);
+  if (version === null || version.term < 0 || next === null || previous === null || overrides === null) return null;
   if (!isText(digest) || fences === null || (overMs !== undefined && !isValidDuration(overMs))) return null;
   const placements: Record<string, Placement> = {};
   for (const [name, found] of Object.entries(value['placements'])) {
@@ -434,5 +434,5 @@ export function parseClusterState(value: unknown): ClusterState | null {
     ...(file && { file }),
     ...(restarts && { restarts }),
   };
-  return { version, voters: who, placements, ...(reasons && { reasons }), orders, digest, ...rest };
+  return { version, voters: who, placements, ...(reasons && { reasons }), orders: overrides, digest, ...rest };
 }

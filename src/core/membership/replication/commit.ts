@@ -18,17 +18,17 @@ import { roundBecameDue, versionCommitted, versionProposed } from './coordinator
 /** Creates the next version of the cluster state. It is sent to all nodes while it is being stored locally. */
 export function appendClusterState(
   context: MembershipContext,
-  election: CoordinatorState,
+  coordinator: CoordinatorState,
   content: Omit<ClusterState, 'version'>,
   cause: Cause,
 ): StateVersion {
   const { state } = context;
-  const { term, document } = state.record;
-  assert(state.election === election, 'only the coordinator in office writes the cluster state');
+  const { term, document: clusterState } = state.record;
+  assert(state.election === coordinator, 'only the coordinator in office writes the cluster state');
   const newest = clusterStateVersionInRecord(state.record);
-  assert(cause === 'elected' || compareVersions(election.committed, newest) === 0, 'one change at a time (rule C3)');
+  assert(cause === 'elected' || compareVersions(coordinator.committed, newest) === 0, 'one change at a time (rule C3)');
   const version = { term, revision: newest.revision + 1 };
-  versionProposed(election, context.now, cause, document);
+  versionProposed(coordinator, context.now, cause, clusterState);
   updateDurableRecord(context, { document: { ...content, version } });
   return version;
 }
@@ -37,21 +37,24 @@ export function appendClusterState(
  * Commits the cluster state if a quorum has stored it. Rule C1: only versions of the current term are counted, and
  * older ones are committed with them.
  */
-export function advanceCommit({ state, now, out }: MembershipContext, election: CoordinatorState): void {
-  const { document } = state.record;
-  if (document === null || compareVersions(election.committed, document.version) >= 0) return;
+export function advanceCommit({ state, now, out }: MembershipContext, coordinator: CoordinatorState): void {
+  const { document: clusterState } = state.record;
+  if (clusterState === null || compareVersions(coordinator.committed, clusterState.version) >= 0) return;
   const has = (voter: VoterKey): boolean =>
-    compareVersions(election.acked[voter]?.version ?? BLANK_VERSION, document.version) >= 0;
-  if (!isQuorum(document.voters, has)) return;
-  versionCommitted(election, document.version);
+    compareVersions(coordinator.acked[voter]?.version ?? BLANK_VERSION, clusterState.version) >= 0;
+  if (!isQuorum(clusterState.voters, has)) return;
+  versionCommitted(coordinator, clusterState.version);
   // Announce the commit immediately, because a package's new owner may start it only after learning of the commit. In a
   // prepared move (rule C7), the old owner is notified first instead, and the new one after the package is released.
-  const placed = changedPlacements(election.before, document);
+  const placed = changedPlacements(coordinator.before, clusterState);
   const isPrepared = (placement: Placement): boolean =>
-    moveOf(placement).is === 'prepared' && compareVersions(placement.epoch, document.version) === 0;
-  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) roundBecameDue(election);
-  const evidence = { version: formatStateVersion(document.version), ...differences(election.before, document, placed) };
-  out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: election.cause, evidence } });
+    moveOf(placement).is === 'prepared' && compareVersions(placement.epoch, clusterState.version) === 0;
+  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) roundBecameDue(coordinator);
+  const evidence = {
+    version: formatStateVersion(clusterState.version),
+    ...differences(coordinator.before, clusterState, placed),
+  };
+  out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: coordinator.cause, evidence } });
 }
 
 function changedPlacements(before: ClusterState | null, after: ClusterState): [string, Placement][] {

@@ -15,7 +15,7 @@ import { memoizeByObject } from '../../base/computed-once.js';
 import { addToOutbox, takeSendableMessages } from './outgoing-messages.js';
 
 /** The same cluster state is sent to every peer, and again until each has stored it. */
-const serialized = memoizeByObject((document: ClusterState) => serializeClusterState(document));
+const serialized = memoizeByObject((clusterState: ClusterState) => serializeClusterState(clusterState));
 
 export function enqueueMessage(state: MembershipState, to: string, message: MembershipMessage, isResend = false): void {
   addToOutbox(state.messages, { after: state.storage.lastRequestedId, to, message, again: isResend });
@@ -34,8 +34,8 @@ export function enqueueWithoutWaitingForDisk(
 }
 
 /** Encloses the cluster state in a retransmission. Chunks are not sent again, because they are already in transit. */
-export function clusterStatePayloadForResend(document: ClusterState): ClusterStateAttachment {
-  const text = serialized(document);
+export function clusterStatePayloadForResend(clusterState: ClusterState): ClusterStateAttachment {
+  const text = serialized(clusterState);
   return text.length <= INLINE_CLUSTER_STATE_MAX_BYTES ? { how: 'whole', text } : { how: 'pieces' };
 }
 
@@ -43,13 +43,13 @@ export function clusterStatePayloadForResend(document: ClusterState): ClusterSta
 export function inlineOrChunkClusterState(
   state: MembershipState,
   to: string,
-  document: ClusterState,
+  clusterState: ClusterState,
   { isFounding, term }: { isFounding: boolean; term: number },
 ): ClusterStateAttachment {
-  const text = serialized(document);
+  const text = serialized(clusterState);
   if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !isFounding) return { how: 'whole', text };
   const send = isFounding ? enqueueMessage : enqueueWithoutWaitingForDisk;
-  for (const piece of splitIntoStateChunks(text, { isFounding, term, version: document.version }))
+  for (const piece of splitIntoStateChunks(text, { isFounding, term, version: clusterState.version }))
     send(state, to, piece);
   return { how: 'pieces' };
 }

@@ -52,8 +52,8 @@ export function withPlacementReasons(
   if (fits(cluster, whole)) return whole;
   // If not all reasons fit, keep the newest, because operators ask about them most.
   const isMoving = (name: string): boolean => isStoppingForMove(whole, name);
-  const keeping = (document: ClusterState, isKept: (name: string) => boolean): ClusterState =>
-    pruneUnusedReasons({ ...document, placements: without(document.placements, (name) => !isKept(name)) });
+  const keeping = (clusterState: ClusterState, isKept: (name: string) => boolean): ClusterState =>
+    pruneUnusedReasons({ ...clusterState, placements: without(clusterState.placements, (name) => !isKept(name)) });
   const newest = keeping(whole, (name) => isListed(changed, name) || isMoving(name));
   if (fits(cluster, newest)) return newest;
   const brief = withoutTexts(newest, isMoving);
@@ -62,21 +62,21 @@ export function withPlacementReasons(
   return fits(cluster, least) ? least : keeping(whole, () => false);
 }
 
-function isStoppingForMove(document: ClusterState, name: string): boolean {
-  if (document.placements[name]?.state !== 'halt') return false;
-  return CAUSES_THAT_CONTINUE_A_MOVE.includes(placementReasons(document, name)[0]?.cause ?? '');
+function isStoppingForMove(clusterState: ClusterState, name: string): boolean {
+  if (clusterState.placements[name]?.state !== 'halt') return false;
+  return CAUSES_THAT_CONTINUE_A_MOVE.includes(placementReasons(clusterState, name)[0]?.cause ?? '');
 }
 
 /** Removes the texts from the reasons of the chosen packages, so that they can share their entries. */
-function withoutTexts(document: ClusterState, isChosen: (name: string) => boolean): ClusterState {
-  const reasons = { ...document.reasons };
+function withoutTexts(clusterState: ClusterState, isChosen: (name: string) => boolean): ClusterState {
+  const reasons = { ...clusterState.reasons };
   const keyOf = reasonKeys(reasons);
-  const placements = { ...document.placements };
+  const placements = { ...clusterState.placements };
   for (const name of Object.keys(placements).filter(isChosen)) {
-    const why = placementReasons(document, name).map((reason) => keyOf({ ...reason, text: '...' }));
+    const why = placementReasons(clusterState, name).map((reason) => keyOf({ ...reason, text: '...' }));
     placements[name] = { ...placements[name]!, why };
   }
-  return pruneUnusedReasons({ ...document, placements, reasons });
+  return pruneUnusedReasons({ ...clusterState, placements, reasons });
 }
 
 function toStoredReason(
@@ -105,10 +105,10 @@ function reasonKeys(known: Record<string, PlacementReason>): (reason: PlacementR
 }
 
 /** Returns the cluster state without the reasons that no placement refers to. */
-function pruneUnusedReasons({ reasons = {}, ...document }: ClusterState): ClusterState {
-  const named = new Set(Object.values(document.placements).flatMap(({ why = [] }) => why));
+function pruneUnusedReasons({ reasons = {}, ...clusterState }: ClusterState): ClusterState {
+  const named = new Set(Object.values(clusterState.placements).flatMap(({ why = [] }) => why));
   const kept = Object.entries(reasons).filter(([key]) => named.has(key));
-  return kept.length === 0 ? document : { ...document, reasons: Object.fromEntries(kept) };
+  return kept.length === 0 ? clusterState : { ...clusterState, reasons: Object.fromEntries(kept) };
 }
 
 function without(
@@ -127,7 +127,7 @@ function without(
  * Returns whether the cluster state fits the size that fixed storage areas were created for. Locks are not counted,
  * because they have a separate reserve.
  */
-function fits(cluster: Cluster, document: ClusterState): boolean {
-  const orders = { ...document.orders, locks: undefined };
-  return JSON.stringify({ ...document, orders }).length <= roomFor(cluster);
+function fits(cluster: Cluster, clusterState: ClusterState): boolean {
+  const overrides = { ...clusterState.orders, locks: undefined };
+  return JSON.stringify({ ...clusterState, orders: overrides }).length <= roomFor(cluster);
 }

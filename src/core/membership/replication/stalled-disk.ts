@@ -7,11 +7,11 @@ import { reachesMajority } from '../voters/reachable-voters.js';
 
 export function decideWhetherToOutlastDisk(
   context: MembershipContextWithoutActions,
-  election: CoordinatorState,
+  coordinator: CoordinatorState,
   work: () => CoordinatorWork,
 ): void {
-  if (!isRecordOnDisk(context.state)) election.outlastsDisk = mayOutlastOwnDisk(context, election, work);
-  else if (election.outlastsDisk !== undefined) delete election.outlastsDisk;
+  if (!isRecordOnDisk(context.state)) coordinator.outlastsDisk = mayOutlastOwnDisk(context, coordinator, work);
+  else if (coordinator.outlastsDisk !== undefined) delete coordinator.outlastsDisk;
 }
 
 /** A refusal holds until the write ends, because the placement stage wants no change from a node that cannot store it. */
@@ -22,19 +22,21 @@ function mayOutlastOwnDisk(
 ): boolean {
   const { state } = context;
   const stored = state.durable?.document;
-  const { document } = state.record;
-  if (!stored || !document || !runsAnyPackage(context)) return false;
+  const { document: clusterState } = state.record;
+  if (!stored || !clusterState || !runsAnyPackage(context)) return false;
   // The first cluster state of a term is the condition for every lease (rule E9).
-  if (stored.version.term !== document.version.term) return false;
-  if (!couldBeReplaced(context, document)) return true;
-  return outlastsDisk && !state.departure.isLeaving && work() !== 'pending' && haveSameAssignments(stored, document);
+  if (stored.version.term !== clusterState.version.term) return false;
+  if (!couldBeReplaced(context, clusterState)) return true;
+  return (
+    outlastsDisk && !state.departure.isLeaving && work() !== 'pending' && haveSameAssignments(stored, clusterState)
+  );
 }
 
 /** This node cannot vote for a successor, because it cannot store the vote. */
-function couldBeReplaced(context: MembershipContextWithoutActions, document: ClusterState): boolean {
+function couldBeReplaced(context: MembershipContextWithoutActions, clusterState: ClusterState): boolean {
   const { env, state } = context;
   if (state.kind === 'solo') return Object.values(state.peers).some(({ health }) => health === 'alive');
-  return reachesMajority(context, document, [env.self.name]);
+  return reachesMajority(context, clusterState, [env.self.name]);
 }
 
 function haveSameAssignments(stored: ClusterState, proposed: ClusterState): boolean {

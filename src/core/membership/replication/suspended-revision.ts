@@ -8,30 +8,30 @@ import type { ClusterState } from './cluster-state.js';
  * Returns `adapted`, which is `document` reduced to the older file, with the revision suspended. `before` is set aside,
  * because it would let a lease of the older file survive the revision's activation (rule F3).
  */
-export function withRevisionSuspended(document: ClusterState, adapted: ClusterState): ClusterState {
-  const { before, barred, ...revision } = document.file!;
+export function withRevisionSuspended(clusterState: ClusterState, adapted: ClusterState): ClusterState {
+  const { before, barred, ...revision } = clusterState.file!;
   const suspended = {
     ...(before && { before }),
     ...(barred && { barred }),
-    placements: entriesMissingFrom(adapted.placements, document.placements),
-    packages: entriesMissingFrom(adapted.orders.packages, document.orders.packages),
-    locks: entriesMissingFrom(adapted.orders.locks ?? {}, document.orders.locks ?? {}),
+    placements: entriesMissingFrom(adapted.placements, clusterState.placements),
+    packages: entriesMissingFrom(adapted.orders.packages, clusterState.orders.packages),
+    locks: entriesMissingFrom(adapted.orders.locks ?? {}, clusterState.orders.locks ?? {}),
   };
   return { ...adapted, file: { ...revision, suspended } };
 }
 
-export function withRevisionResumed(document: ClusterState): ClusterState {
-  if (document.file?.suspended === undefined) return document;
-  const { suspended, ...revision } = document.file;
+export function withRevisionResumed(clusterState: ClusterState): ClusterState {
+  if (clusterState.file?.suspended === undefined) return clusterState;
+  const { suspended, ...revision } = clusterState.file;
   const { placements, packages, locks, ...change } = suspended;
-  const { orders } = document;
+  const { orders: overrides } = clusterState;
   return {
-    ...document,
-    placements: { ...placements, ...document.placements },
+    ...clusterState,
+    placements: { ...placements, ...clusterState.placements },
     orders: {
-      ...orders,
-      packages: { ...packages, ...orders.packages },
-      ...(Object.keys(locks).length > 0 && { locks: { ...locks, ...orders.locks } }),
+      ...overrides,
+      packages: { ...packages, ...overrides.packages },
+      ...(Object.keys(locks).length > 0 && { locks: { ...locks, ...overrides.locks } }),
     },
     file: { ...revision, ...change },
   };

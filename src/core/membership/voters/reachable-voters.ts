@@ -8,15 +8,18 @@ import { NEVER, type MembershipContextWithoutActions, type MembershipState, type
 /** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
 export function reachesMajority(
   context: MembershipContextWithoutActions,
-  document: ClusterState,
+  clusterState: ClusterState,
   except: readonly string[] = [],
 ): boolean {
-  return isQuorum(document.voters, allBut([...unavailableVoters(context, document), ...except]));
+  return isQuorum(clusterState.voters, allBut([...unavailableVoters(context, clusterState), ...except]));
 }
 
 /** Returns the voters that are absent, and the arbiter if it can be read but not written. */
-export function unavailableVoters({ env, state }: MembershipContextWithoutActions, document: ClusterState): string[] {
-  return [...absentVoters(env, state, document), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
+export function unavailableVoters(
+  { env, state }: MembershipContextWithoutActions,
+  clusterState: ClusterState,
+): string[] {
+  return [...absentVoters(env, state, clusterState), ...(canArbiterVote(state) ? [] : [ARBITER_VOTER_NAME])];
 }
 
 export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {

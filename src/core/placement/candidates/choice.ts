@@ -91,7 +91,7 @@ export function snapshotIgnoringNodeBans(
 ): ClusterSnapshot {
   const nodes = Object.entries(snapshot.nodes).map(([name, node]): [string, NodeSnapshot] => [
     name,
-    { ...node, isPardoned: true, ...assumed },
+    { ...node, ignoresEarlierFailures: true, ...assumed },
   ]);
   return { ...snapshot, nodes: Object.fromEntries(nodes), memory: { ...snapshot.memory, failed: {} } };
 }

@@ -29,24 +29,31 @@ export function packageNets({ clientNets }: ClusterSnapshot, { name }: Package):
 }
 
 export function withPackageOverride(
-  orders: OperatorOverrides,
+  overrides: OperatorOverrides,
   name: string,
   order: PackageOverride,
 ): OperatorOverrides {
-  return { ...orders, packages: { ...orders.packages, [name]: { ...orders.packages[name], ...order } } };
+  return { ...overrides, packages: { ...overrides.packages, [name]: { ...overrides.packages[name], ...order } } };
 }
 
-export function isNodeOutOfService(orders: OperatorOverrides, node: string): boolean {
-  return orders.haltedNodes.includes(node) || orders.removedNodes.includes(node);
+export function isNodeOutOfService(overrides: OperatorOverrides, node: string): boolean {
+  return overrides.haltedNodes.includes(node) || overrides.removedNodes.includes(node);
 }
 
 /**
  * Returns whether the package's warm programs (those that also run on standbys) should run on that node. They run on
  * every node that the package may move to.
  */
-export function shouldRunWarmStandbyOnNode(orders: OperatorOverrides, { name, nodes }: Package, node: string): boolean {
+export function shouldRunWarmStandbyOnNode(
+  overrides: OperatorOverrides,
+  { name, nodes }: Package,
+  node: string,
+): boolean {
   return (
-    nodes.includes(node) && !orders.clusterHalted && !isNodeOutOfService(orders, node) && !orders.packages[name]?.halted
+    nodes.includes(node) &&
+    !overrides.clusterHalted &&
+    !isNodeOutOfService(overrides, node) &&
+    !overrides.packages[name]?.halted
   );
 }
 
@@ -62,7 +69,7 @@ export function packageNetsDownOrUnknown(
 
 /** Returns whether a node on which these networks are `down` would serve some clients, and all that are served now. */
 function lacksOnlyForgoneNets(snapshot: ClusterSnapshot, candidate: Package, down: readonly string[]): boolean {
-  const forgone = snapshot.forgoneNets?.[candidate.name] ?? [];
+  const forgone = snapshot.netsDownOnActiveNode?.[candidate.name] ?? [];
   return down.length < packageNets(snapshot, candidate).length && down.every((net) => forgone.includes(net));
 }
 
@@ -119,21 +126,21 @@ export function canFollowOrders({ nodes }: ClusterSnapshot, node: string): boole
 }
 
 /** Returns whether the package runs on a node that is alive and keeps its lease. */
-function isServedSteadily({ document, nodes }: ClusterSnapshot, { name }: Package): boolean {
-  const { node = null, state = 'halt' } = document.placements[name] ?? {};
+function isServedSteadily({ clusterState, nodes }: ClusterSnapshot, { name }: Package): boolean {
+  const { node = null, state = 'halt' } = clusterState.placements[name] ?? {};
   const there = node === null || state === 'halt' ? undefined : nodes[node];
   return there?.health === 'alive' && there.keepsLease;
 }
 
 /** Returns whether one of the package's health checks fails on its current node. */
 function isFailing(snapshot: ClusterSnapshot, candidate: Package): boolean {
-  const node = snapshot.document.placements[candidate.name]?.node ?? null;
+  const node = snapshot.clusterState.placements[candidate.name]?.node ?? null;
   return node !== null && findCheckFailure(snapshot, candidate, node) !== null;
 }
 
 /** Returns the node on which the package runs without a known fault, or null if there is none. */
 export function servingNode(snapshot: ClusterSnapshot, candidate: Package): string | null {
-  const node = snapshot.document.placements[candidate.name]?.node ?? null;
+  const node = snapshot.clusterState.placements[candidate.name]?.node ?? null;
   if (node === null || !isServedSteadily(snapshot, candidate) || !canFollowOrders(snapshot, node)) return null;
   const job = snapshot.nodes[node]?.jobs[candidate.name];
   if (job?.state !== 'running' || job.provider === 'waiting' || isFailing(snapshot, candidate)) return null;
@@ -150,7 +157,7 @@ function whyTestsForbidMove(
   node: string,
   byOperator: boolean,
 ): Reason | null {
-  const from = snapshot.document.placements[candidate.name]?.node ?? null;
+  const from = snapshot.clusterState.placements[candidate.name]?.node ?? null;
   if (from === null || from === node || snapshot.nodes[from]?.leaving) return null;
   // The active node may notice an outage of the provider's API long before the standby's next test. If it has lost
   // a route that the standby has, its failing requests say nothing about the API.
@@ -170,7 +177,7 @@ function whyTestsForbidMove(
 
 export interface PlacementContext {
   snapshot: ClusterSnapshot;
-  orders: OperatorOverrides;
+  overrides: OperatorOverrides;
   /** The placements as they are about to be. */
   placements: Placements;
   candidate: Package;
@@ -178,7 +185,7 @@ export interface PlacementContext {
 
 /** Returns why the node could not take the package over now, or null if it could. Every move, command and prediction asks this. */
 export function findBlocker(
-  { snapshot, orders, placements, candidate }: PlacementContext,
+  { snapshot, overrides, placements, candidate }: PlacementContext,
   node: string,
   options?: { byOperator: boolean },
 ): Reason | null {
@@ -186,13 +193,13 @@ export function findBlocker(
   const there = snapshot.nodes[node];
   if (there === undefined || !candidate.nodes.includes(node))
     return { code: 'not-listed', node, package: candidate.name };
-  if (orders.removedNodes.includes(node)) return { code: 'node-removed', node };
-  if (orders.haltedNodes.includes(node)) return { code: 'node-halted', node };
+  if (overrides.removedNodes.includes(node)) return { code: 'node-removed', node };
+  if (overrides.haltedNodes.includes(node)) return { code: 'node-halted', node };
   const unable = whyNodeIsUnavailable(snapshot, node);
   if (unable !== null && there.health === 'left' && there.isRestarting) return { code: 'node-restarting', node };
   if (unable !== null) return unable;
   if (there.health !== 'alive') return { code: 'node-health', node, health: there.health };
-  const barrier = findLock(orders, `node ${node}`) ?? whyStorageBlocksPackageStart(snapshot, candidate, node);
+  const barrier = findLock(overrides, `node ${node}`) ?? whyStorageBlocksPackageStart(snapshot, candidate, node);
   if (barrier !== null) return barrier;
   if (there.isBehind) return { code: 'state-behind', node };
   // An operator may move the package to a node that keeps losing its lease, if its current node is no better.
@@ -209,7 +216,7 @@ export function findBlocker(
   if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
   const failedTest = there.isLastResort ? null : whyTestsForbidMove(snapshot, candidate, node, byOperator);
   if (failedTest !== null) return failedTest;
-  const ban = byOperator || there.isPardoned ? undefined : bansOf(snapshot, candidate.name, node)[0];
+  const ban = byOperator || there.ignoresEarlierFailures ? undefined : bansOf(snapshot, candidate.name, node)[0];
   if (ban !== undefined) return { code: ban.cause, node, package: candidate.name };
   return conflictWithOtherPackages(snapshot, placements, candidate, node);
 }
@@ -219,12 +226,12 @@ export function findBlocker(
  * owner has released it.
  */
 export function whyStorageBlocksPackageStart(
-  { otherUsers, document }: ClusterSnapshot,
+  { otherUsers, clusterState }: ClusterSnapshot,
   pkg: Package,
   node: string,
 ): Reason | null {
   if (!pkg.exclusive) return null;
-  const isCut = document.fences?.[node]?.cut === 'storage';
+  const isCut = clusterState.fences?.[node]?.cut === 'storage';
   return otherUsers?.[pkg.name] ?? (isCut ? { code: 'storage-fenced', node } : null);
 }
 

@@ -32,23 +32,23 @@ export function findLock({ locks }: OperatorOverrides, key: LockKey): Reason | n
 
 /** Returns the orders with that lock set, or with it removed if `lock` is null. */
 export function withLock(
-  { locks: before, ...orders }: OperatorOverrides,
+  { locks: before, ...overrides }: OperatorOverrides,
   key: string,
   lock: OperatorLock | null,
 ): OperatorOverrides {
   const locks = { ...before };
   if (lock === null) delete locks[key];
   else locks[key] = lock;
-  return Object.keys(locks).length === 0 ? orders : { ...orders, locks };
+  return Object.keys(locks).length === 0 ? overrides : { ...overrides, locks };
 }
 
 /** Returns the lock with a duration of `forMs`. If that is undefined, the lock lasts until it is released. */
 export function withLockDuration(
-  { document }: ClusterSnapshot,
+  { clusterState }: ClusterSnapshot,
   lock: OperatorLock,
   forMs: Ms | undefined,
 ): OperatorLock {
-  return forMs === undefined ? lock : { ...lock, left: { ms: forMs, from: formatStateVersion(document.version) } };
+  return forMs === undefined ? lock : { ...lock, left: { ms: forMs, from: formatStateVersion(clusterState.version) } };
 }
 
 export function areLocksWithinSizeLimit({ locks }: OperatorOverrides): boolean {
@@ -57,14 +57,17 @@ export function areLocksWithinSizeLimit({ locks }: OperatorOverrides): boolean {
 
 const conditionOf = (key: string, from: string): string => `locked ${key} ${from}`;
 
-export function withLockTimeRemainingUpdated(snapshot: ClusterSnapshot, orders: OperatorOverrides): OperatorOverrides {
-  for (const [key, { left, ...details }] of Object.entries(orders.locks ?? {})) {
+export function withLockTimeRemainingUpdated(
+  snapshot: ClusterSnapshot,
+  overrides: OperatorOverrides,
+): OperatorOverrides {
+  for (const [key, { left, ...details }] of Object.entries(overrides.locks ?? {})) {
     if (left === undefined || !snapshot.lasts(conditionOf(key, left.from), Math.min(left.ms, COUNTDOWN_STEP_MS)))
       continue;
     const forMs = left.ms - COUNTDOWN_STEP_MS;
-    orders = withLock(orders, key, forMs > 0 ? withLockDuration(snapshot, details, forMs) : null);
+    overrides = withLock(overrides, key, forMs > 0 ? withLockDuration(snapshot, details, forMs) : null);
   }
-  return orders;
+  return overrides;
 }
 
 export function lockStatuses({ state, now }: PlacementStageContext, { locks = {} }: OperatorOverrides): LockStatus[] {

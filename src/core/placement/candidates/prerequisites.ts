@@ -73,7 +73,7 @@ export function prerequisiteProblems(
   const heard = pkg.nodes.filter(
     (node) => node in known && ['alive', 'suspect'].includes(snapshot.nodes[node]!.health),
   );
-  const model = heard.find((node) => node === snapshot.document.placements[pkg.name]?.node) ?? heard[0]!;
+  const model = heard.find((node) => node === snapshot.clusterState.placements[pkg.name]?.node) ?? heard[0]!;
   const faultsOf = (node: string): Reason[] =>
     Object.entries(known[node]!).flatMap(([prerequisite, digest]): Reason[] => {
       if (digest === null) return [{ code: 'prerequisite-missing', node, prerequisite }];

@@ -11,12 +11,13 @@ type Nodes = ClusterSnapshot['nodes'];
 export function findNetRequirements(
   cluster: Cluster,
   nodes: Nodes,
-  { orders, placements }: ClusterState,
-): Pick<ClusterSnapshot, 'clientNets' | 'forgoneNets'> {
+  { orders: overrides, placements }: ClusterState,
+): Pick<ClusterSnapshot, 'clientNets' | 'netsDownOnActiveNode'> {
   const clientNets = { ...clientNetsByPackage(cluster) };
-  const forgoneNets: Record<string, readonly string[]> = {};
+  const netsDownOnActiveNode: Record<string, readonly string[]> = {};
   const isAvailable = (node: string): boolean =>
-    !isNodeOutOfService(orders, node) && (nodes[node]!.isRestarting || whyNodeIsUnavailable({ nodes }, node) === null);
+    !isNodeOutOfService(overrides, node) &&
+    (nodes[node]!.isRestarting || whyNodeIsUnavailable({ nodes }, node) === null);
   for (const pkg of cluster.packages) {
     const nets = clientNets[pkg.name]!;
     if (nets.length < 2) continue;
@@ -26,12 +27,12 @@ export function findNetRequirements(
     const owner = placements[pkg.name]?.node ?? null;
     // Without a quorum, a peer that seems lost may still be serving on a network that this node lacks.
     if (cluster.quorum !== 'none' && owner !== null && downOn(owner).length > 0) {
-      forgoneNets[pkg.name] = downOn(owner);
+      netsDownOnActiveNode[pkg.name] = downOn(owner);
       waived.push(...netsWaivedByQuorum(nets, downOn(owner), ownerFirst(candidates, owner).map(downOn)));
     }
     if (waived.length > 0) clientNets[pkg.name] = nets.filter((net) => !waived.includes(net));
   }
-  return { clientNets, forgoneNets };
+  return { clientNets, netsDownOnActiveNode };
 }
 
 function ownerFirst(candidates: Package['nodes'], owner: string): readonly string[] {

@@ -52,11 +52,11 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
  */
 function isAwaitingHandover(context: PlacementStageContext, name: string): boolean {
   const { env, membership: membershipState, now } = context;
-  const document = membership.storedClusterState(membershipState);
+  const clusterState = membership.storedClusterState(membershipState);
   const candidate = findPackage(env.cluster, name);
-  if (document === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
+  if (clusterState === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
     return false;
-  const { orders, placements } = document;
+  const { orders: overrides, placements } = clusterState;
   const node = placements[name]?.node ?? null;
   if (env.jobs[name]?.isUnclean) return false;
   if (candidate.exclusive && node === env.self.name && !isReleaseRecorded(context, name)) return true;
@@ -68,12 +68,12 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
     // The target node died during the move, or the package's programs failed there, so another node has yet to be
     // chosen.
   }
-  if (orders.clusterHalted || orders.packages[name]?.halted === true) return env.jobs[name]?.held === true;
-  if (!(orders.packages[name]?.enabled ?? candidate.enabled)) return false;
+  if (overrides.clusterHalted || overrides.packages[name]?.halted === true) return env.jobs[name]?.held === true;
+  if (!(overrides.packages[name]?.enabled ?? candidate.enabled)) return false;
   if (candidate.failover === 'manual' || candidate.failover === 'never') return false;
   const others = candidate.nodes.filter((other) => other !== env.self.name);
-  const snapshot = buildClusterSnapshot(context, document, { since: {}, dueAt: Infinity });
-  return chooseBestNode({ snapshot, orders, placements, candidate }, others).node !== null;
+  const snapshot = buildClusterSnapshot(context, clusterState, { since: {}, dueAt: Infinity });
+  return chooseBestNode({ snapshot, overrides, placements, candidate }, others).node !== null;
 }
 
 /**
@@ -82,8 +82,8 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
  */
 function isReleaseRecorded({ env, membership: membershipState, now }: PlacementStageContext, name: string): boolean {
   const isCoordinator = membership.knownCoordinator(membershipState) === env.self.name;
-  const document = isCoordinator
+  const clusterState = isCoordinator
     ? membership.changeableClusterState(env, membershipState, now)
     : membership.storedClusterState(membershipState);
-  return document?.placements[name]?.isLetGo === true;
+  return clusterState?.placements[name]?.isLetGo === true;
 }

@@ -11,14 +11,14 @@ import type { ClusterSnapshot, OperatorRequestTask, RequestPlan } from '../state
 export function describeMissingListeners(
   snapshot: ClusterSnapshot,
   { request }: Pick<OperatorRequestTask, 'request'>,
-  { orders, targets, awaits = [] }: RequestPlan,
+  { overrides, targets, awaits = [] }: RequestPlan,
 ): string[] {
   if (!MOVING_REQUESTS.includes(request.ask)) return [];
   const warnings = new Map<string, string>();
   let decided: PlacementDecision | undefined;
   const destinationOf = (name: string): string | undefined => {
     if (targets[name] !== undefined) return targets[name].to;
-    const verdict = (decided ??= decidePlacements(snapshot, orders)).verdicts[name];
+    const verdict = (decided ??= decidePlacements(snapshot, overrides)).verdicts[name];
     return verdict?.to === 'node' ? verdict.node : undefined;
   };
   for (const moved of [...Object.keys(targets), ...awaits].flatMap((name) => findPackage(snapshot, name) ?? [])) {

@@ -47,13 +47,13 @@ const undoesHalt = ({ request, failedMoves }: OperatorRequestTask): boolean =>
   request.ask === 'node-halt' && failedMoves !== undefined && !('force' in request && request.force);
 
 /** Puts a node back in service if the `node halt` in progress has cut clients off, so that its packages can return. */
-export function withFailedHaltsUndone({ tasks }: PlacementState, orders: OperatorOverrides): OperatorOverrides {
+export function withFailedHaltsUndone({ tasks }: PlacementState, overrides: OperatorOverrides): OperatorOverrides {
   const undone = Object.values(tasks).flatMap((task) =>
     task.answer === null && undoesHalt(task) && 'node' in task.request ? task.request.node : [],
   );
   return undone.length === 0
-    ? orders
-    : { ...orders, haltedNodes: orders.haltedNodes.filter((it) => !undone.includes(it)) };
+    ? overrides
+    : { ...overrides, haltedNodes: overrides.haltedNodes.filter((it) => !undone.includes(it)) };
 }
 
 export interface MoveVerification {
@@ -66,10 +66,10 @@ export interface MoveVerification {
 export function verifyMoves(snapshot: ClusterSnapshot, task: OperatorRequestTask): MoveVerification {
   const found: MoveVerification = { isComplete: true, failures: [], warnings: [] };
   for (const { name } of movedPackages(snapshot, task)) {
-    const node = snapshot.document.placements[name]?.node ?? '';
+    const node = snapshot.clusterState.placements[name]?.node ?? '';
     const known = snapshot.reachability?.[name];
     const failed = task.failedMoves?.[name];
-    const arrival = placementReasons(snapshot.document, name).at(-1);
+    const arrival = placementReasons(snapshot.clusterState, name).at(-1);
     if (failed !== undefined) {
       const isBack = isRunningOnNode(snapshot, name, failed.from);
       const service = undoesHalt(task) ? ', which stays in service' : '';

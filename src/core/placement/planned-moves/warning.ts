@@ -99,7 +99,7 @@ function isStuck(snapshot: ClusterSnapshot, pkg: Package): boolean {
 export function repeatOrEndMoveWarnings(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
   const { env, state, now } = context;
   for (const [name, warning] of Object.entries(state.warnings ?? {})) {
-    const node = snapshot.document.placements[name]?.node ?? null;
+    const node = snapshot.clusterState.placements[name]?.node ?? null;
     const hasLeft = !isAsWarned(snapshot, name, warning);
     const latestMs = taskTimeoutMs(context, { request: { ask: 'package-move', package: name } });
     if (hasLeft && node !== null && isRunningOnNode(snapshot, name, node))
@@ -117,7 +117,7 @@ function plannedMoves(
 ): Map<string, PlannedMove> {
   const moves = new Map<string, PlannedMove>();
   for (const pkg of inDependencyOrder(snapshot.packages)) {
-    const from = snapshot.document.placements[pkg.name]?.node ?? null;
+    const from = snapshot.clusterState.placements[pkg.name]?.node ?? null;
     if (from === null || !isInService(snapshot, pkg, from) || isStuck(snapshot, pkg)) continue;
     const verdict = verdicts[pkg.name]!;
     const to = verdict.to === 'node' ? verdict.node : null;
@@ -138,7 +138,7 @@ function stays(verdict: PlacementVerdict, node: string): boolean {
  */
 function isInService(snapshot: ClusterSnapshot, pkg: Package, node: string): boolean {
   const there = snapshot.nodes[node];
-  if (there === undefined || snapshot.document.placements[pkg.name]?.state !== 'run') return false;
+  if (there === undefined || snapshot.clusterState.placements[pkg.name]?.state !== 'run') return false;
   if (!there.isRestarting && (there.health !== 'alive' || !there.answers)) return false;
   if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || findCheckFailure(snapshot, pkg, node) !== null)
     return false;
@@ -163,8 +163,8 @@ function tasksOf({ state }: PlacementStageContext, name: string): OperatorReques
 }
 
 /** Returns whether the package still has the placement that it had when the warning was issued. */
-function isAsWarned({ document }: ClusterSnapshot, name: string, warning: IssuedMoveWarning): boolean {
-  const placement = document.placements[name];
+function isAsWarned({ clusterState }: ClusterSnapshot, name: string, warning: IssuedMoveWarning): boolean {
+  const placement = clusterState.placements[name];
   return placement?.state === 'run' && formatStateVersion(placement.epoch) === warning.epoch;
 }
 
@@ -189,7 +189,7 @@ function warn(
   const warning: IssuedMoveWarning = {
     ...move,
     id: `${env.incarnation} ${now}`,
-    epoch: formatStateVersion(snapshot.document.placements[name]!.epoch),
+    epoch: formatStateVersion(snapshot.clusterState.placements[name]!.epoch),
     group: dependencyGroup(snapshot.packages, pkg).flatMap((member) => (moves.has(member.name) ? member.name : [])),
     nodes,
     awaited: nodes,

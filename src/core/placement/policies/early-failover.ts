@@ -27,7 +27,7 @@ export function mayFailOverEarly(snapshot: ClusterSnapshot, node: string): boole
   if (health !== 'suspect' || leaseEndsAt === Infinity) return false;
   const answers = answersByNode(snapshot);
   if (!answers.has(node)) {
-    const names = packageNamesPlacedOn(snapshot.document.placements, node);
+    const names = packageNamesPlacedOn(snapshot.clusterState.placements, node);
     const isPossible = names.every((name) => canBePrepared(snapshot, name));
     if (isPossible && snapshot.now < leaseEndsAt) snapshot.wakeAt(leaseEndsAt);
     answers.set(node, isPossible && snapshot.now >= leaseEndsAt);

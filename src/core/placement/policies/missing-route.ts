@@ -15,10 +15,10 @@ const RESTORE_WAIT_MS: Ms = 5000;
 
 /** Returns null unless the package, or one that depends on it, is cut off on `node` and another node is better off. */
 export function moveIfRouteIsMissing(inputs: PackagePlacementInputs, node: string): PlacementVerdict | null {
-  const { snapshot, orders, candidate, allowed } = inputs;
+  const { snapshot, overrides, candidate, allowed } = inputs;
   if (snapshot.nodes[node]?.missingRoutes === undefined || candidate.dependsOn.length > 0) return null;
   const group = dependencyGroup(snapshot.packages, candidate).filter(
-    (member) => member === candidate || shouldRunAutomatically(snapshot, orders, member),
+    (member) => member === candidate || shouldRunAutomatically(snapshot, overrides, member),
   );
   const missingOn = (other: string): NamedMissingRoute[] =>
     group.flatMap((member) => missingRoutesOf(snapshot, member, other));

@@ -25,17 +25,17 @@ export function listAvoided(snapshot: ClusterSnapshot): Avoidance[] {
 }
 
 export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoidance[] {
-  const { document, memory, now } = snapshot;
+  const { clusterState, memory, now } = snapshot;
   const { name } = pkg;
   const avoided: Avoidance[] = pkg.nodes.flatMap((node) => bansOf(snapshot, name, node));
   // Each of these causes has its own back-off.
   const wait =
-    failoverWait(snapshot, document.orders, pkg, 'program-failed') ??
-    failoverWait(snapshot, document.orders, pkg, 'node-lost') ??
-    failoverWait(snapshot, document.orders, pkg, 'probe-failed');
+    failoverWait(snapshot, clusterState.orders, pkg, 'program-failed') ??
+    failoverWait(snapshot, clusterState.orders, pkg, 'node-lost') ??
+    failoverWait(snapshot, clusterState.orders, pkg, 'probe-failed');
   if (wait !== null)
     avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
-  const backOff = optionalMoveWait(snapshot, document.orders, pkg);
+  const backOff = optionalMoveWait(snapshot, clusterState.orders, pkg);
   if (backOff !== null)
     avoided.push({
       cause: 'move-backs-off',

@@ -41,7 +41,7 @@ export function predictFailoverReadiness(
   isIndispensable: (node: string) => boolean,
   needsOperator: (name: string, node: string) => boolean = () => false,
 ): Record<string, FailoverReadiness> {
-  const { placements } = snapshot.document;
+  const { placements } = snapshot.clusterState;
   const found: Record<string, FailoverReadiness> = {};
   const byNode = new Map<string, Package[]>();
   for (const pkg of group.inDependencyOrder(snapshot.packages)) {
@@ -76,12 +76,12 @@ function predictForPackage(
 ): FailoverReadiness | null {
   const { name, dependsOn, enabled, failover } = pkg;
   const { node: from, left } = loss;
-  const { orders } = snapshot.document;
+  const { orders: overrides } = snapshot.clusterState;
   const others = inPriorityOrder(snapshot, pkg, pkg.nodes).filter((node) => node !== from);
   if (others.length === 0 || !enabled || failover === 'never') return null;
   const isByHand = failover === 'manual';
-  if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, blockers: [{ code: 'disabled' }] };
-  const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, orders, pkg, 'node-lost');
+  if (!isByHand && overrides.packages[name]?.enabled === false) return { ok: false, blockers: [{ code: 'disabled' }] };
+  const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, overrides, pkg, 'node-lost');
   if (stopped !== null) return { ok: false, blockers: [stopped] };
   const stuck = dependsOn.find((other) => left[other] === undefined);
   if (stuck !== undefined)
@@ -93,8 +93,8 @@ function predictForPackage(
   const rehearsed = isByHand || !dependsOn.every((it) => runsElsewhere(loss, it)) ? undefined : loss.rehearsed;
   const context = {
     snapshot: rehearsed ?? snapshot,
-    orders,
-    placements: rehearsed?.document.placements ?? left,
+    overrides,
+    placements: rehearsed?.clusterState.placements ?? left,
     candidate: pkg,
   };
   const whyNot = (node: string): Reason | null => findBlocker(context, node, { byOperator: isByHand });
@@ -109,7 +109,7 @@ function predictForPackage(
   if (needsOperator && isByHand) return null;
   // The rehearsal has made room, so only the node's own state can be a drawback.
   const drawback =
-    findBlocker({ snapshot: { ...snapshot, capacities: {} }, orders, placements: {}, candidate: pkg }, to, {
+    findBlocker({ snapshot: { ...snapshot, capacities: {} }, overrides, placements: {}, candidate: pkg }, to, {
       byOperator: isByHand,
     }) ?? findFailedTest(snapshot, pkg, to);
   const drawbacks = drawback === null ? [] : [drawback];
@@ -125,7 +125,7 @@ function predictForPackage(
 
 /** Returns the node on which the package runs at the end of the rehearsal, or null. */
 function runsElsewhere({ node: lost, rehearsed }: NodeLoss, name: string): string | null {
-  const { node = null, state } = rehearsed?.document.placements[name] ?? {};
+  const { node = null, state } = rehearsed?.clusterState.placements[name] ?? {};
   return state === 'run' && node !== lost ? node : null;
 }
 

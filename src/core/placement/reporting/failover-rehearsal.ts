@@ -22,7 +22,7 @@ export function isRoomScarce({ packages, capacities }: ClusterSnapshot): boolean
 
 /** Returns the snapshot in which every order has been carried out, and every wait is over. */
 function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost?: string): ClusterSnapshot {
-  const { packages, document, memory } = snapshot;
+  const { packages, clusterState, memory } = snapshot;
   const nodes = Object.entries(snapshot.nodes).map(([node, known]): [string, NodeSnapshot] => {
     const jobs = { ...known.jobs };
     for (const { name } of packages) {
@@ -33,13 +33,17 @@ function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost
     return [node, { ...known, jobs, hasStored: true, ...(node === lost && { health: 'lost' }) }];
   });
   // A back-off only delays a failover, and the caller has dealt with `stopAfterMoves`.
-  const overrides = Object.entries(document.orders.packages).map(
+  const overrides = Object.entries(clusterState.orders.packages).map(
     ([name, it]) => [name, { ...it, failovers: undefined }] as const,
   );
   return {
     ...snapshot,
     nodes: Object.fromEntries(nodes),
-    document: { ...document, placements, orders: { ...document.orders, packages: Object.fromEntries(overrides) } },
+    clusterState: {
+      ...clusterState,
+      placements,
+      orders: { ...clusterState.orders, packages: Object.fromEntries(overrides) },
+    },
     released: Object.fromEntries(packages.map(({ name }) => [name, true])),
     sourceNodes: {},
     otherUsers: {},
@@ -54,14 +58,14 @@ function settledSnapshot(snapshot: ClusterSnapshot, placements: Placements, lost
 
 /** Returns the state at which the cluster would arrive under the snapshot's orders, and without the node `lost`. */
 export function rehearsePlacements(snapshot: ClusterSnapshot, lost?: string): ClusterSnapshot {
-  const withoutMoves = Object.entries(snapshot.document.placements).map(
+  const withoutMoves = Object.entries(snapshot.clusterState.placements).map(
     ([name, { node, state, epoch }]) => [name, { node, state, epoch }] as const,
   );
   let settled = settledSnapshot(snapshot, Object.fromEntries(withoutMoves), lost);
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const changes = Object.entries(decidePlacements(settled, settled.document.orders).change);
+    const changes = Object.entries(decidePlacements(settled, settled.clusterState.orders).change);
     if (changes.length === 0) break;
-    const placements = { ...settled.document.placements };
+    const placements = { ...settled.clusterState.placements };
     for (const [name, { node, state }] of changes) placements[name] = { node, state, epoch: BLANK_VERSION };
     settled = settledSnapshot(snapshot, placements, lost);
   }
@@ -76,8 +80,8 @@ const rehearsals = memoizeByObject((_: ClusterState): { inputs: string; byNode: 
 
 /** Returns a function that gives the state at which the cluster would arrive after the loss of a node. */
 export function rehearseNodeLosses(snapshot: ClusterSnapshot): (lost: string) => ClusterSnapshot {
-  const { nodes, memory, packages, capacities, document } = snapshot;
-  const known = rehearsals(document);
+  const { nodes, memory, packages, capacities, clusterState } = snapshot;
+  const known = rehearsals(clusterState);
   const inputs = JSON.stringify([nodes, memory.failed, memory.prerequisites?.of, packages.length, capacities]);
   if (inputs !== known.inputs) Object.assign(known, { inputs, byNode: {} });
   const { byNode } = known;

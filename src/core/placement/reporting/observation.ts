@@ -14,13 +14,13 @@ import { findPackageAlarm } from './package-alarm.js';
 import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';
 
 /** Returns the part of a snapshot that `observePackage` needs. Unlike a snapshot, its cost does not grow with the packages. */
-export function currentReports({ env, membership }: PlacementStageContext, document: ClusterState): Reports {
+export function currentReports({ env, membership }: PlacementStageContext, clusterState: ClusterState): Reports {
   const nodes: Reports['nodes'] = { [env.self.name]: { health: 'alive', jobs: env.jobs } };
   for (const name in membership.peers) {
     const { health, header } = membership.peers[name]!;
     nodes[name] = { health, jobs: header?.jobs ?? {} };
   }
-  return { nodes, document };
+  return { nodes, clusterState };
 }
 
 /** Returns what the cluster state and the nodes' reports say. Faults of a running package and of the quorum are left to the caller. */
@@ -30,21 +30,21 @@ export function observePackage(
   { name, enabled }: Package,
 ): AvailabilityFacts & Pick<PackageStatus, 'epoch'> {
   const { env, state: own, now } = context;
-  const { orders } = reports.document;
+  const { orders: overrides } = reports.clusterState;
   const { state, node, epoch } = reportedPackageState(reports, name);
   const health = reports.nodes[node ?? '']?.health;
   // After `baton cutover --back`, the remaining nodes do not probe the addresses, and know of it only from their locks.
-  const isHandedBack = orders.locks?.[`node ${env.self.name}`]?.owner === CUTOVER_LOCK_OWNER;
+  const isHandedBack = overrides.locks?.[`node ${env.self.name}`]?.owner === CUTOVER_LOCK_OWNER;
   return {
     state,
     node,
     epoch,
-    enabled: orders.packages[name]?.enabled ?? enabled,
+    enabled: overrides.packages[name]?.enabled ?? enabled,
     forMs: now - (own.seen[name]?.since ?? own.startedAt),
     nodeHealth: health === 'alive' || health === 'suspect' ? 'online' : health === 'lost' ? health : 'absent',
-    decision: state === 'running' ? undefined : placementReasons(reports.document, name)[0]?.cause,
-    isStopped: orders.clusterHalted || orders.packages[name]?.halted === true,
-    isInMaintenance: orders.kept !== undefined,
+    decision: state === 'running' ? undefined : placementReasons(reports.clusterState, name)[0]?.cause,
+    isStopped: overrides.clusterHalted || overrides.packages[name]?.halted === true,
+    isInMaintenance: overrides.kept !== undefined,
     isServedByOther: state !== 'running' && (env.jobs[name]?.servedByOther !== undefined || isHandedBack),
     isOverdue: state !== 'running' && findPackageAlarm(own, 'package-down', name) !== undefined,
     mayServe: state === 'running' ? null : whySilentNodeMayServe(context, reports, name),
@@ -58,8 +58,8 @@ function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
 }
 
 /** Returns the package's state as its owner reports it or, without a report, as its placement implies. */
-export function reportedPackageState({ nodes, document }: Reports, name: string): Omit<ObservedPackage, 'since'> {
-  const placement = document.placements[name];
+export function reportedPackageState({ nodes, clusterState }: Reports, name: string): Omit<ObservedPackage, 'since'> {
+  const placement = clusterState.placements[name];
   const node = placement?.node ?? null;
   const epoch = placement === undefined ? null : formatStateVersion(placement.epoch);
   const move = moveOf(placement);
@@ -70,7 +70,7 @@ export function reportedPackageState({ nodes, document }: Reports, name: string)
     nodes[move.source.node]!.jobs[name]?.state === 'running'
   )
     return { state: 'running', node: move.source.node, epoch: formatStateVersion(move.source.epoch) };
-  if (isServedThroughRelay({ nodes, document }, name)) return { state: 'running', node, epoch };
+  if (isServedThroughRelay({ nodes, clusterState }, name)) return { state: 'running', node, epoch };
   // This node's cluster state is out of date if the coordinator does not hear it.
   for (const other in nodes) {
     const { state, epoch: its } = nodes[other]!.jobs[name] ?? {};
@@ -83,13 +83,13 @@ export function reportedPackageState({ nodes, document }: Reports, name: string)
     )
       return { state, node: other, epoch: formatStateVersion(its) };
   }
-  if (findIncompleteStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
-  if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
+  if (findIncompleteStop({ nodes, clusterState }, name) !== null) return { state: 'unclean', node, epoch };
+  if (isDisabledByFailure({ clusterState }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
   const answers = there?.health === 'alive' || there?.health === 'suspect';
   if (node === null || !answers) return { state: 'halted', node, epoch };
   const job = there.jobs[name];
-  if (job?.held === false && failureInCurrentPlacement({ nodes, document }, name))
+  if (job?.held === false && failureInCurrentPlacement({ nodes, clusterState }, name))
     return { state: 'failed', node, epoch };
   if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
   if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
@@ -97,8 +97,8 @@ export function reportedPackageState({ nodes, document }: Reports, name: string)
 }
 
 /** Returns whether the source node of a relayed move forwards the clients to a node that has yet to report running. */
-function isServedThroughRelay({ nodes, document }: Reports, name: string): boolean {
-  const placement = document.placements[name];
+function isServedThroughRelay({ nodes, clusterState }: Reports, name: string): boolean {
+  const placement = clusterState.placements[name];
   if (!isRelayed(placement) || placement.state !== 'run') return false;
   const stateOn = (node: string): unknown => nodes[node]?.health === 'alive' && nodes[node].jobs[name]?.state;
   // In a move back, the destination node is still draining (rule M8).
@@ -108,7 +108,7 @@ function isServedThroughRelay({ nodes, document }: Reports, name: string): boole
 
 function whySilentNodeMayServe(context: PlacementStageContext, reports: Reports, name: string): SilenceDoubt | null {
   const { fence, quorum } = context.env.cluster;
-  const { placements, restarts } = reports.document;
+  const { placements, restarts } = reports.clusterState;
   const owner = placements[name]?.node ?? '';
   if (restarts?.[owner] !== undefined) return 'restarting';
   if (mayBeServedUnleased(context, reports, name)) return 'unleased';
@@ -118,10 +118,14 @@ function whySilentNodeMayServe(context: PlacementStageContext, reports: Reports,
   return quorum === 'none' && isPlacedOnSilentNode(reports, name) ? 'needs-no-lease' : null;
 }
 
-function mayBeServedUnleased({ env, membership }: PlacementStageContext, { document }: Reports, name: string): boolean {
-  const placement = document.placements[name];
+function mayBeServedUnleased(
+  { env, membership }: PlacementStageContext,
+  { clusterState }: Reports,
+  name: string,
+): boolean {
+  const placement = clusterState.placements[name];
   const job = env.jobs[name];
-  if (placement?.state !== 'run' || document.restarts !== undefined) return false;
+  if (placement?.state !== 'run' || clusterState.restarts !== undefined) return false;
   const hasReplacedIt =
     job?.epoch != null && job.state !== 'suspended' && compareVersions(job.epoch, placement.epoch) === 0;
   if (placement.node === env.self.name && hasReplacedIt) return false;
@@ -138,15 +142,15 @@ export function isHeardByCoordinator(
   name: string,
   verdictOf: () => PlacementVerdict | undefined,
 ): boolean {
-  const node = snapshot.document.placements[name]?.node;
+  const node = snapshot.clusterState.placements[name]?.node;
   if (!isPlacedOnSilentNode(snapshot, name) || snapshot.awaited?.[name] != null) return false;
   if ([null, env.self.name, node].includes(knownCoordinator(membership)) || now >= membership.lease.end) return false;
   const verdict = verdictOf();
   return verdict?.to === 'node' && verdict.node !== node;
 }
 
-export function isPlacedOnSilentNode({ nodes, document }: Reports, name: string): boolean {
-  const placement = document.placements[name];
+export function isPlacedOnSilentNode({ nodes, clusterState }: Reports, name: string): boolean {
+  const placement = clusterState.placements[name];
   const health = nodes[placement?.node ?? '']?.health;
   return placement?.state === 'run' && (health === 'lost' || health === 'unheard');
 }

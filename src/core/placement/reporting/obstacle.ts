@@ -59,9 +59,13 @@ function packagesThatMatter({ packages, capacities }: ClusterSnapshot, pkg: Pack
 function narrowedTo(snapshot: ClusterSnapshot, packages: ClusterSnapshot['packages']): ClusterSnapshot {
   const pick = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(packages.flatMap(({ name }) => (all[name] === undefined ? [] : [[name, all[name]]])));
-  const { document } = snapshot;
-  const orders = { ...document.orders, packages: pick(document.orders.packages) };
-  return { ...snapshot, packages, document: { ...document, orders, placements: pick(document.placements) } };
+  const { clusterState } = snapshot;
+  const overrides = { ...clusterState.orders, packages: pick(clusterState.orders.packages) };
+  return {
+    ...snapshot,
+    packages,
+    clusterState: { ...clusterState, orders: overrides, placements: pick(clusterState.placements) },
+  };
 }
 
 function nodesWithSameFault(
@@ -81,7 +85,7 @@ function findObstacle(
   pkg: Package,
   status: PackageStatus,
 ): PackageObstacle {
-  const { cause, why, delay } = decidePlacements(snapshot, snapshot.document.orders).verdicts[pkg.name]!;
+  const { cause, why, delay } = decidePlacements(snapshot, snapshot.clusterState.orders).verdicts[pkg.name]!;
   const online = cluster.nodes.filter(({ name }) => pkg.nodes.includes(name) && isNodePresent(snapshot, name));
   const blockers = [...why, delay, snapshot.awaited?.[pkg.name]].flatMap((reason) => reason ?? []);
   const requests = findRemedy(snapshot, pkg, status.state === 'running' ? nodesWithSameFault(snapshot, status) : null);

@@ -57,10 +57,10 @@ function commandsToReach(
 
 /** Returns the offline nodes that hold the package back until an operator confirms that they are powered off. */
 export function nodesAwaitingConfirmation(snapshot: ClusterSnapshot, name: string): string[] {
-  const { orders, fences } = snapshot.document;
+  const { orders: overrides, fences } = snapshot.clusterState;
   const waits = [snapshot.awaited?.[name], snapshot.otherUsers?.[name]];
   const holdsMaintenance = (node: string): boolean =>
-    isPlacementFrozen(orders) && orders.kept!.nodes.includes(node) && fences?.[node]?.state !== 'done';
+    isPlacementFrozen(overrides) && overrides.kept!.nodes.includes(node) && fences?.[node]?.state !== 'done';
   return Object.keys(snapshot.nodes).filter(
     (node) =>
       !isNodePresent(snapshot, node) &&
@@ -70,19 +70,19 @@ export function nodesAwaitingConfirmation(snapshot: ClusterSnapshot, name: strin
 
 /** The earlier a request is in the list, the sooner it is dropped in favor of another that also helps. */
 function requestsThatLiftRestrictions(
-  { document: { orders }, packages }: ClusterSnapshot,
+  { clusterState: { orders: overrides }, packages }: ClusterSnapshot,
   pkg: Package,
 ): ClusterRequest[] {
   const requests: ClusterRequest[] = [];
-  if (orders.clusterHalted || isPlacementFrozen(orders)) requests.push({ ask: 'cluster-run' });
+  if (overrides.clusterHalted || isPlacementFrozen(overrides)) requests.push({ ask: 'cluster-run' });
   for (const { name } of dependencyGroup(packages, pkg))
-    if (orders.locks?.[`package ${name}`]) requests.push({ ask: 'package-unlock', package: name });
+    if (overrides.locks?.[`package ${name}`]) requests.push({ ask: 'package-unlock', package: name });
   for (const node of [...pkg.nodes].reverse()) {
-    if (orders.locks?.[`node ${node}`]) requests.push({ ask: 'node-unlock', node });
-    if (orders.haltedNodes.includes(node) && !orders.removedNodes.includes(node))
+    if (overrides.locks?.[`node ${node}`]) requests.push({ ask: 'node-unlock', node });
+    if (overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node))
       requests.push({ ask: 'node-run', node });
   }
-  if (orders.packages[pkg.name]?.enabled === false) requests.push({ ask: 'package-enable', package: pkg.name });
+  if (overrides.packages[pkg.name]?.enabled === false) requests.push({ ask: 'package-enable', package: pkg.name });
   return [...requests, { ask: 'package-reset-failed', package: pkg.name }];
 }
 
@@ -92,18 +92,18 @@ function destinationAfter(
   { name, nodes }: Package,
   requests: readonly ClusterRequest[],
 ): string | null {
-  let { document } = snapshot;
+  let { clusterState } = snapshot;
   for (const request of requests) {
     // Maintenance mode can end once the nodes of `nodesAwaitingConfirmation` are confirmed, which the advice puts first.
-    const { kept } = document.orders;
-    if (kept) document = { ...document, orders: { ...document.orders, kept: { ...kept, nodes: [] } } };
-    const result = planRequest({ ...snapshot, document }, { node: nodes[0]!, request, at: {} });
+    const { kept } = clusterState.orders;
+    if (kept) clusterState = { ...clusterState, orders: { ...clusterState.orders, kept: { ...kept, nodes: [] } } };
+    const result = planRequest({ ...snapshot, clusterState }, { node: nodes[0]!, request, at: {} });
     if ('refused' in result) return null;
     if (!('plan' in result)) continue;
     const target = result.plan.targets[name];
     if (target !== undefined) return target.to;
-    document = { ...document, orders: result.plan.orders };
+    clusterState = { ...clusterState, orders: result.plan.overrides };
   }
-  const verdict = decidePlacements({ ...snapshot, document }, document.orders).verdicts[name];
+  const verdict = decidePlacements({ ...snapshot, clusterState }, clusterState.orders).verdicts[name];
   return verdict?.to === 'node' && verdict.delay === undefined ? verdict.node : null;
 }

@@ -8,7 +8,7 @@ import { isRelayOrdered, drainingNodeOf } from '../../membership/moves/move.js';
 /** Returns the placements that end the drains which a pending request concerns. The packages in `held` are left alone. */
 export function placementsEndingDrains(snapshot: ClusterSnapshot, held: ReadonlySet<string>): Placements {
   const change: Placements = {};
-  for (const [name, placement] of relayedMoves(snapshot.document)) {
+  for (const [name, placement] of relayedMoves(snapshot.clusterState)) {
     if (!isRelayOrdered(placement) || drainingNodeOf(placement) === null || held.has(name)) continue;
     const { node, giver } = placement;
     const isRequested = Object.values(snapshot.memory.tasks ?? {}).some(({ request, answer }) => {

@@ -44,15 +44,15 @@ export interface PlannedStep {
 export function packageStopsAndStartsInPlan(
   snapshot: ClusterSnapshot,
   { ask }: OperatorRequest,
-  { orders, targets }: RequestPlan,
+  { overrides, targets }: RequestPlan,
 ): PlannedOutcome {
-  const { verdicts } = decidePlacements(snapshot, orders);
+  const { verdicts } = decidePlacements(snapshot, overrides);
   const ends: Record<string, string | null> = {};
   const ways: PlannedMoves = {};
   const stops: string[] = [];
   for (const pkg of inDependencyOrder(snapshot.packages)) {
     const { name, dependsOn, nodes } = pkg;
-    const placement = snapshot.document.placements[name];
+    const placement = snapshot.clusterState.placements[name];
     const from = placement?.state === 'run' ? placement.node : null;
     const verdict = verdicts[name]!;
     // A dependent package stays stopped until its dependencies have moved, and then follows them.
@@ -68,8 +68,8 @@ export function packageStopsAndStartsInPlan(
         : nodes.filter(
             (it) => shouldRunWarmStandbyOnNode(under, pkg, it) && !shouldRunWarmStandbyOnNode(notUnder, pkg, it),
           );
-    const halt = { moving: moving(from), warm: warm(snapshot.document.orders, orders) };
-    const start = { moving: moving(to), warm: warm(orders, snapshot.document.orders) };
+    const halt = { moving: moving(from), warm: warm(snapshot.clusterState.orders, overrides) };
+    const start = { moving: moving(to), warm: warm(overrides, snapshot.clusterState.orders) };
     const drains = pkg.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(pkg, [from, to]);
     if (to !== from || halt.warm.length + start.warm.length > 0)
       ways[name] = { halt, start, ...(drains && { drains }) };

@@ -13,7 +13,9 @@ import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.j
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
 
-const planned = (orders: OperatorOverrides, text: string): PlanningResult => ({ plan: { orders, targets: {}, text } });
+const planned = (overrides: OperatorOverrides, text: string): PlanningResult => ({
+  plan: { overrides, targets: {}, text },
+});
 
 /** Plans a lock on a package or node. The lock's owner may renew it with another duration or reason. */
 export function planLock(
@@ -21,12 +23,13 @@ export function planLock(
   key: LockKey,
   { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
-  const { orders, placements } = snapshot.document;
-  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { code: 'locked', refused: unlockText(snapshot, key)! };
+  const { orders: overrides, placements } = snapshot.clusterState;
+  if ((overrides.locks?.[key]?.owner ?? owner) !== owner)
+    return { code: 'locked', refused: unlockText(snapshot, key)! };
   const [what, name] = key.split(' ') as [string, string];
   const isDown = what === 'package' && placements[name]?.state !== 'run';
   const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
-  const next = withLock(orders, key, withLockDuration(snapshot, lock, forMs));
+  const next = withLock(overrides, key, withLockDuration(snapshot, lock, forMs));
   if (!areLocksWithinSizeLimit(next))
     return {
       code: 'failed',
@@ -38,13 +41,13 @@ export function planLock(
   );
 }
 
-export function planUnlock({ document: { orders } }: ClusterSnapshot, key: LockKey): PlanningResult {
-  if (findLock(orders, key) === null) return { done: `${key} is not locked` };
-  return planned(withLock(orders, key, null), `${key} is unlocked`);
+export function planUnlock({ clusterState: { orders: overrides } }: ClusterSnapshot, key: LockKey): PlanningResult {
+  if (findLock(overrides, key) === null) return { done: `${key} is not locked` };
+  return planned(withLock(overrides, key, null), `${key} is unlocked`);
 }
 
-function unlockText({ document, wording }: ClusterSnapshot, key: LockKey): string | null {
-  const lock = findLock(document.orders, key);
+function unlockText({ clusterState, wording }: ClusterSnapshot, key: LockKey): string | null {
+  const lock = findLock(clusterState.orders, key);
   return lock && `${wording.reason(lock)}. To unlock it, run: baton ${key.replace(' ', ' unlock ')}`;
 }
 
@@ -53,10 +56,10 @@ function unlockText({ document, wording }: ClusterSnapshot, key: LockKey): strin
  * frozen halfway.
  */
 export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
-  const { orders, placements } = snapshot.document;
+  const { orders: overrides, placements } = snapshot.clusterState;
   const text =
     'the cluster is in maintenance mode: packages keep running without monitoring or failover, and you can stop batond. To end maintenance mode, run: baton cluster run';
-  if (isPlacementFrozen(orders)) return planned(orders, text);
+  if (isPlacementFrozen(overrides)) return planned(overrides, text);
   const held = snapshot.packages.filter(({ name, exclusive }) =>
     exclusive ? !placements[name]?.isLetGo : placements[name]?.state === 'run',
   );
@@ -77,9 +80,9 @@ export function planMaintenance(snapshot: ClusterSnapshot): PlanningResult {
     if (drainingNode !== null) return `${name} is still draining its connections on ${drainingNode}`;
     return node === null || rests ? [] : `${name} is still starting or stopping on ${node}`;
   });
-  const why = [...unable, ...moving, ...(orders.kept ? ['the previous maintenance has not ended yet'] : [])];
+  const why = [...unable, ...moving, ...(overrides.kept ? ['the previous maintenance has not ended yet'] : [])];
   if (why.length > 0) return { code: 'wrong-state', refused: `maintenance mode cannot begin now: ${why.join('; ')}` };
-  return planned({ ...orders, kept: { phase: 'beginning', nodes } }, text);
+  return planned({ ...overrides, kept: { phase: 'beginning', nodes } }, text);
 }
 
 /** Returns why a lock or maintenance mode forbids the request, or null if neither does. */
@@ -87,8 +90,8 @@ export function lockOrMaintenanceRefusal(
   snapshot: ClusterSnapshot,
   task: Pick<OperatorRequestTask, 'node' | 'request'>,
 ): Refusal | null {
-  const { orders, fences } = snapshot.document;
-  if (!isPlacementFrozen(orders)) {
+  const { orders: overrides, fences } = snapshot.clusterState;
+  if (!isPlacementFrozen(overrides)) {
     const [refused] = touchedPackages(snapshot, task).flatMap((name) => unlockText(snapshot, `package ${name}`) ?? []);
     return refused === undefined ? null : { code: 'locked', refused };
   }
@@ -100,7 +103,7 @@ export function lockOrMaintenanceRefusal(
     };
   // Refuse to end maintenance while an owner is offline. It may be serving correctly without its daemon, and must not
   // be fenced for that.
-  const away = orders.kept!.nodes.find(
+  const away = overrides.kept!.nodes.find(
     (node) => snapshot.nodes[node]!.health !== 'alive' && fences?.[node]?.state !== 'done',
   );
   if (ask !== 'cluster-run' || away === undefined) return null;
@@ -109,7 +112,7 @@ export function lockOrMaintenanceRefusal(
 
 /** Returns the packages that the request may start, move or stop. */
 function touchedPackages(
-  { packages, document }: ClusterSnapshot,
+  { packages, clusterState }: ClusterSnapshot,
   { node, request }: Pick<OperatorRequestTask, 'node' | 'request'>,
 ): string[] {
   switch (request.ask) {
@@ -123,9 +126,9 @@ function touchedPackages(
       ).map(({ name }) => name);
     case 'node-halt':
     case 'takeover':
-      return packageNamesPlacedOn(document.placements, request.node);
+      return packageNamesPlacedOn(clusterState.placements, request.node);
     case 'surrender':
-      return packageNamesPlacedOn(document.placements, node);
+      return packageNamesPlacedOn(clusterState.placements, node);
     case 'cluster-halt':
       return packages.map(({ name }) => name);
     case 'cluster-run':

@@ -31,8 +31,8 @@ export function planRequest(
   task: Pick<OperatorRequestTask, 'node' | 'request' | 'at'>,
 ): PlanningResult {
   const { request } = task;
-  const { orders } = snapshot.document;
-  const none = { orders, targets: {} };
+  const { orders: overrides } = snapshot.clusterState;
+  const none = { overrides, targets: {} };
   const refusal = lockOrMaintenanceRefusal(snapshot, task);
   if (refusal !== null) return refusal;
   switch (request.ask) {
@@ -42,7 +42,7 @@ export function planRequest(
       return {
         plan: {
           ...none,
-          orders: { ...orders, clusterHalted: true },
+          overrides: { ...overrides, clusterHalted: true },
           text: `the cluster is stopped (${describeStoppedPackages(snapshot)})`,
         },
       };
@@ -75,7 +75,7 @@ export function planRequest(
       return {
         plan: {
           ...none,
-          orders: withPackageOverride(orders, request.package, { halted: true }),
+          overrides: withPackageOverride(overrides, request.package, { halted: true }),
           text: `${request.package} is stopped`,
         },
       };
@@ -109,17 +109,17 @@ function planWithForce(
  * Removes an operator's choice of node (`PackageOrder.at`) when the package starts elsewhere, because it applies only
  * while the package runs there.
  */
-export function withoutStalePackageNodePins(orders: OperatorOverrides, change: Placements): OperatorOverrides {
+export function withoutStalePackageNodePins(overrides: OperatorOverrides, change: Placements): OperatorOverrides {
   const stale = Object.entries(change).filter(([name, { node, state }]) => {
-    const { at } = orders.packages[name] ?? {};
+    const { at } = overrides.packages[name] ?? {};
     return state === 'run' && at !== undefined && at !== node;
   });
-  const packages = { ...orders.packages };
+  const packages = { ...overrides.packages };
   for (const [name] of stale) delete (packages[name] = { ...packages[name] }).at;
-  return stale.length === 0 ? orders : { ...orders, packages };
+  return stale.length === 0 ? overrides : { ...overrides, packages };
 }
 
-function describeStoppedPackages({ document: { placements } }: ClusterSnapshot): string {
+function describeStoppedPackages({ clusterState: { placements } }: ClusterSnapshot): string {
   const names = Object.keys(placements).filter((name) => placements[name]!.state === 'run');
   return names.length === 0 ? 'no package was running' : `stopped packages: ${names.join(', ')}`;
 }
@@ -128,14 +128,18 @@ const without = (names: readonly string[], name: string): string[] => names.filt
 
 /** The command does not wait for a package that can start only after another command of the operator. */
 function runCluster(snapshot: ClusterSnapshot): PlanningResult {
-  const { orders, placements } = snapshot.document;
+  const { orders: overrides, placements } = snapshot.clusterState;
   const names = snapshot.packages.map(({ name }) => name);
   const held = names.filter(
     (name) => snapshot.awaited?.[name] && snapshot.needsManualFencing?.(name, placements[name]!.node!),
   );
   return {
     plan: {
-      orders: { ...orders, clusterHalted: false, ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }) },
+      overrides: {
+        ...overrides,
+        clusterHalted: false,
+        ...(overrides.kept && { kept: { ...overrides.kept, phase: 'ending' } }),
+      },
       targets: {},
       awaits: names.filter((name) => !held.includes(name)),
       text: [
@@ -147,16 +151,16 @@ function runCluster(snapshot: ClusterSnapshot): PlanningResult {
 }
 
 function runNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
-  const { orders } = snapshot.document;
-  const haltedNodes = without(orders.haltedNodes, node);
-  const removedNodes = without(orders.removedNodes, node);
-  const next = { ...orders, haltedNodes, removedNodes };
+  const { orders: overrides } = snapshot.clusterState;
+  const haltedNodes = without(overrides.haltedNodes, node);
+  const removedNodes = without(overrides.removedNodes, node);
+  const next = { ...overrides, haltedNodes, removedNodes };
   const { verdicts } = decidePlacements(snapshot, next);
   const awaits = Object.keys(verdicts).filter((name) => {
     const verdict = verdicts[name]!;
     return verdict.to === 'node' && verdict.node === node;
   });
-  return { plan: { orders: next, targets: {}, awaits, text: `${node} is in service and can run packages` } };
+  return { plan: { overrides: next, targets: {}, awaits, text: `${node} is in service and can run packages` } };
 }
 
 function haltNode(
@@ -165,14 +169,14 @@ function haltNode(
 ): PlanningResult {
   const refused = force ? null : whyNodeHaltIsRefused(snapshot, node);
   if (refused !== null) return { code: 'no-destination', refused };
-  const { orders } = snapshot.document;
-  const next = { ...orders, haltedNodes: [...without(orders.haltedNodes, node), node] };
+  const { orders: overrides } = snapshot.clusterState;
+  const next = { ...overrides, haltedNodes: [...without(overrides.haltedNodes, node), node] };
   const unsafe = safe ? whyHaltIsUnsafe(snapshot, next, node) : null;
   if (unsafe !== null) return { code: 'would-stop-service', refused: unsafe };
-  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  const awaits = packageNamesPlacedOn(snapshot.clusterState.placements, node);
   return {
     plan: {
-      orders: next,
+      overrides: next,
       targets: {},
       awaits,
       text: `${node} is out of service: ${describePackageOutcomes(snapshot, next, node)}`,
@@ -181,15 +185,15 @@ function haltNode(
 }
 
 function removeNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
-  const { orders } = snapshot.document;
+  const { orders: overrides } = snapshot.clusterState;
   const lives = isNodePresent(snapshot, node);
   const refused = lives ? whyNodeCannotBeRemoved(snapshot, node) : null;
   if (refused !== null) return { code: 'wrong-state', refused };
-  const next = { ...orders, removedNodes: [...without(orders.removedNodes, node), node] };
-  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  const next = { ...overrides, removedNodes: [...without(overrides.removedNodes, node), node] };
+  const awaits = packageNamesPlacedOn(snapshot.clusterState.placements, node);
   const then = lives ? `. You can now stop batond on ${node}` : '';
   const text = `${node} is removed from the cluster: ${describePackageOutcomes(snapshot, next, node)}${then}`;
-  return { plan: { orders: next, targets: {}, awaits, text } };
+  return { plan: { overrides: next, targets: {}, awaits, text } };
 }
 
 /**
@@ -198,23 +202,23 @@ function removeNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
  * first would leave no quorum to remove it.
  */
 function whyNodeCannotBeRemoved(
-  { nodes, document: { orders }, wording }: ClusterSnapshot,
+  { nodes, clusterState: { orders: overrides }, wording }: ClusterSnapshot,
   node: string,
 ): string | null {
   const { health } = nodes[node]!;
   const halt = `baton node halt ${node}`;
-  if (!orders.haltedNodes.includes(node) && !orders.removedNodes.includes(node))
+  if (!overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node))
     return (
       `${wording.reason({ code: 'node-health', node, health })} and has not been taken out of service. First run "${halt}", then remove the node, and stop batond on it last. ` +
       `If you stop batond earlier, the other nodes may lose their quorum`
     );
-  const others = Object.keys(nodes).filter((name) => name !== node && !orders.removedNodes.includes(name));
+  const others = Object.keys(nodes).filter((name) => name !== node && !overrides.removedNodes.includes(name));
   if (others.some((name) => nodes[name]!.health === 'alive')) return null;
   return `${node} cannot be removed, because no other node is online. To stop all packages, run: baton cluster halt`;
 }
 
 function planConfirmFenced(snapshot: ClusterSnapshot, node: string): PlanningResult {
-  const { orders, fences } = snapshot.document;
+  const { orders: overrides, fences } = snapshot.clusterState;
   const { health } = snapshot.nodes[node]!;
   if (isNodePresent(snapshot, node))
     return {
@@ -224,15 +228,15 @@ function planConfirmFenced(snapshot: ClusterSnapshot, node: string): PlanningRes
   // Even if the node is already fenced, record the operator's confirmation that it is off when exclusive storage or
   // maintenance mode is involved. Fencing that only closed switch ports is not enough for storage, and neither is a
   // confirmation given to an earlier coordinator.
-  const mayMatter = orders.kept !== undefined || snapshot.packages.some(({ exclusive }) => exclusive);
+  const mayMatter = overrides.kept !== undefined || snapshot.packages.some(({ exclusive }) => exclusive);
   if (fences?.[node]?.state === 'done' && !mayMatter) return { done: `${node} is already fenced` };
-  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  const awaits = packageNamesPlacedOn(snapshot.clusterState.placements, node);
   const text = `${node} is marked as powered off, so its packages (${awaits.join(', ') || 'none'}) can start on other nodes`;
-  return { plan: { orders, targets: {}, awaits, text, fence: { does: 'vouch', node } } };
+  return { plan: { overrides, targets: {}, awaits, text, fence: { does: 'vouch', node } } };
 }
 
 function planUnfence(snapshot: ClusterSnapshot, node: string): PlanningResult {
-  const { orders, placements } = snapshot.document;
+  const { orders: overrides, placements } = snapshot.clusterState;
   const { health } = snapshot.nodes[node]!;
   const placed = packageNamesPlacedOn(placements, node);
   if (health !== 'alive' && placed.length > 0)
@@ -240,14 +244,14 @@ function planUnfence(snapshot: ClusterSnapshot, node: string): PlanningResult {
       code: 'wrong-state',
       refused: `${node} stays fenced, because it is not online and may still be running ${placed.join(', ')}. To take its packages away from it first, run: baton node halt ${node}`,
     };
-  return { plan: { orders, targets: {}, text: `${node} is unfenced`, fence: { does: 'open', node } } };
+  return { plan: { overrides, targets: {}, text: `${node} is unfenced`, fence: { does: 'open', node } } };
 }
 
 /** Describes what happens to a node's packages once these operator commands are in effect. */
-function describePackageOutcomes(snapshot: ClusterSnapshot, orders: OperatorOverrides, node: string): string {
-  const names = packageNamesPlacedOn(snapshot.document.placements, node);
+function describePackageOutcomes(snapshot: ClusterSnapshot, overrides: OperatorOverrides, node: string): string {
+  const names = packageNamesPlacedOn(snapshot.clusterState.placements, node);
   if (names.length === 0) return 'it has no packages to move';
-  const { verdicts } = decidePlacements(snapshot, orders);
+  const { verdicts } = decidePlacements(snapshot, overrides);
   const lines = names.map((name) => {
     const verdict = verdicts[name];
     if (verdict?.to === 'node')
@@ -258,10 +262,10 @@ function describePackageOutcomes(snapshot: ClusterSnapshot, orders: OperatorOver
 }
 
 function enable(snapshot: ClusterSnapshot, name: string, enabled: boolean): PlanningResult {
-  const { orders } = snapshot.document;
+  const { orders: overrides } = snapshot.clusterState;
   return {
     plan: {
-      orders: withPackageOverride(orders, name, { enabled }),
+      overrides: withPackageOverride(overrides, name, { enabled }),
       targets: {},
       awaits: enabled ? [name] : [],
       text: `${name} is ${enabled ? 'enabled' : 'disabled: baton will not start or move it automatically'}`,
@@ -270,20 +274,20 @@ function enable(snapshot: ClusterSnapshot, name: string, enabled: boolean): Plan
 }
 
 function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
-  const { orders } = snapshot.document;
+  const { orders: overrides } = snapshot.clusterState;
   const cleared = {
     failovers: undefined,
     probeFailovers: undefined,
     optionalMoves: undefined,
     ranTwice: undefined,
-    resets: (orders.packages[name]?.resets ?? 0) + 1,
+    resets: (overrides.packages[name]?.resets ?? 0) + 1,
     ...(isDisabledByFailure(snapshot, name) && { enabled: true }),
   };
-  const alarm = orders.packages[name]?.ranTwice ? ', and so is the alarm that it may have run twice' : '';
+  const alarm = overrides.packages[name]?.ranTwice ? ', and so is the alarm that it may have run twice' : '';
   const avoided = avoidedForPackage(snapshot, packageOf(snapshot, name)).map(snapshot.wording.avoidance);
   const ended = avoided.length === 0 ? '' : ` (avoided so far: ${avoided.join('; ')})`;
   const text = `the failures, bans and back-off of ${name} are cleared${ended}${alarm}`;
-  return { plan: { orders: withPackageOverride(orders, name, cleared), targets: {}, text } };
+  return { plan: { overrides: withPackageOverride(overrides, name, cleared), targets: {}, text } };
 }
 
 function packageOf(snapshot: ClusterSnapshot, name: string): Package {
@@ -292,12 +296,12 @@ function packageOf(snapshot: ClusterSnapshot, name: string): Package {
 
 /** Returns why a stopped cluster or `failover: never` forbids running the package there, or null if neither does. */
 function whyForbidden(
-  { document: { orders } }: ClusterSnapshot,
+  { clusterState: { orders: overrides } }: ClusterSnapshot,
   candidate: Package,
   to: string | undefined,
 ): string | null {
   const { name, failover, nodes } = candidate;
-  if (orders.clusterHalted) return 'the cluster is stopped. To start it, run: baton cluster run';
+  if (overrides.clusterHalted) return 'the cluster is stopped. To start it, run: baton cluster run';
   if (failover === 'never' && to !== undefined && to !== nodes[0])
     return `${name} is configured with "failover: never", so it can run only on ${nodes[0]!}`;
   return null;
@@ -305,21 +309,21 @@ function whyForbidden(
 
 function start(snapshot: ClusterSnapshot, name: string, to: string | undefined): PlanningResult {
   const candidate = packageOf(snapshot, name);
-  const { orders, placements } = snapshot.document;
+  const { orders: overrides, placements } = snapshot.clusterState;
   const refusal = whyForbidden(snapshot, candidate, to);
   if (refusal !== null) return { code: 'wrong-state', refused: refusal };
   const placement = placements[name];
   const here = placement?.node ?? null;
   const job = here === null || !isNodePresent(snapshot, here) ? undefined : snapshot.nodes[here]?.jobs[name];
   const runs = placement?.state === 'run' && job?.state === 'running';
-  if (runs && orders.packages[name]?.halted !== true) {
+  if (runs && overrides.packages[name]?.halted !== true) {
     if (to === undefined || to === here) return { done: `${name} is already running on ${here}` };
     return {
       code: 'wrong-state',
       refused: `${name} is already running on ${here}. To move it, run: baton package move ${name} --to ${to}`,
     };
   }
-  const next = withPackageOverride(orders, name, { halted: false, ...(to === undefined ? {} : { at: to }) });
+  const next = withPackageOverride(overrides, name, { halted: false, ...(to === undefined ? {} : { at: to }) });
   const asked =
     to !== undefined
       ? [to]
@@ -328,11 +332,11 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
         : startOrder(candidate, here);
   const bound = dependencyNode(placements, candidate);
   if (bound?.node === null && to === undefined && mayMoveAutomatically(candidate, next))
-    return { plan: { orders: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
+    return { plan: { overrides: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
   const nodes = bound === null ? asked : asked.filter((node) => node === bound.node);
   if (bound !== null && nodes.length === 0)
     return { code: 'no-destination', refused: `no node can start ${name}: ${bound.why}` };
-  const chosen = chooseBestNode({ snapshot, orders: next, placements, candidate }, nodes, { byOperator: true });
+  const chosen = chooseBestNode({ snapshot, overrides: next, placements, candidate }, nodes, { byOperator: true });
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
     if (evictions === null)
@@ -340,11 +344,11 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
     const gone = Object.entries(evictions).map(([second, first]) =>
       first.to === null ? `${second} has stopped` : `${second} has moved from ${first.from} to ${first.to}`,
     );
-    return { plan: { orders: next, targets: {}, text: `${name} will start when ${gone.join(' and ')}` } };
+    return { plan: { overrides: next, targets: {}, text: `${name} will start when ${gone.join(' and ')}` } };
   }
   return {
     plan: {
-      orders: next,
+      overrides: next,
       targets: { [name]: { to: chosen.node, from: here } },
       text: `${name} starts on ${chosen.node}`,
     },
@@ -384,24 +388,24 @@ function move(
   task: Pick<OperatorRequestTask, 'at'>,
   { package: name, to, endDrain }: Extract<OperatorRequestTask['request'], { ask: 'package-move' }>,
 ): PlanningResult {
-  const { orders, placements } = snapshot.document;
+  const { orders: overrides, placements } = snapshot.clusterState;
   const here = placements[name]?.node ?? null;
   const candidate = packageOf(snapshot, name);
   // The request may have been resent to a new coordinator after the previous one already began or completed the move.
   const before = task.at[name];
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
     if (endDrain && drainingNodeOf(placements[name]) !== null && isRunningOnNode(snapshot, name, here))
-      return { plan: { orders, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
+      return { plan: { overrides, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
     if (isRunningOnNode(snapshot, name, here)) {
       const done = `${name} is ${to === here ? 'already' : 'now'} running on ${here}`;
       if (to !== here || !mayFailBack(snapshot, candidate, here)) return { done };
-      const chosen = withPackageOverride(orders, name, { at: here });
-      return { plan: { orders: chosen, targets: {}, text: `${done}, and will not fail back from there` } };
+      const chosen = withPackageOverride(overrides, name, { at: here });
+      return { plan: { overrides: chosen, targets: {}, text: `${done}, and will not fail back from there` } };
     }
     const targets = { [name]: { to: here, from: before ?? here } };
     if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
-      return { plan: { orders, targets, text: describeMoves(targets) } };
-    if (to === here && orders.packages[name]?.halted !== true) {
+      return { plan: { overrides, targets, text: describeMoves(targets) } };
+    if (to === here && overrides.packages[name]?.halted !== true) {
       const started = start(snapshot, name, to);
       if ('refused' in started) return started;
       return {
@@ -422,7 +426,7 @@ export function isNodePresent({ nodes }: ClusterSnapshot, node: string): boolean
 
 /** Returns whether the package is running on that node under its current placement. */
 export function isRunningOnNode(snapshot: ClusterSnapshot, name: string, node: string): boolean {
-  const placement = snapshot.document.placements[name];
+  const placement = snapshot.clusterState.placements[name];
   const job = isNodePresent(snapshot, node) ? snapshot.nodes[node]?.jobs[name] : undefined;
   if (placement?.node !== node || placement.state !== 'run' || job?.state !== 'running') return false;
   return job.epoch === null || compareVersions(job.epoch, placement.epoch) === 0;
@@ -431,8 +435,8 @@ export function isRunningOnNode(snapshot: ClusterSnapshot, name: string, node: s
 /** Plans to move all of these packages to `to`, or else to any of their other nodes. Either all move or none does. */
 function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: string | undefined): PlanningResult {
   const refusalPrefix = to === undefined ? 'no other node can take over' : `${to} cannot take over`;
-  let { orders } = snapshot.document;
-  const placements: Placements = { ...snapshot.document.placements };
+  let { orders: overrides } = snapshot.clusterState;
+  const placements: Placements = { ...snapshot.clusterState.placements };
   const targets: OperatorRequestTask['targets'] = {};
   const refused: string[] = [];
   let code: RefusalCode = 'no-destination';
@@ -445,7 +449,7 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
     if (isBound) continue;
     const here = placements[name]?.node ?? null;
     const refusal =
-      orders.packages[name]?.halted === true
+      overrides.packages[name]?.halted === true
         ? `${name} is stopped. To start it, run: baton package start ${name}`
         : null;
     const forbids =
@@ -458,13 +462,13 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
     const bound = dependencyNode(placements, candidate);
     const others = (to === undefined ? candidate.nodes : [to]).filter((node) => node !== here);
     const allowed = bound === null ? others : others.filter((node) => node === bound.node);
-    const chosen = chooseBestNode({ snapshot, orders, placements, candidate }, allowed, { byOperator: true });
+    const chosen = chooseBestNode({ snapshot, overrides, placements, candidate }, allowed, { byOperator: true });
     const lost =
       chosen.node === null
         ? null
-        : (whyRunningGroupCannotMoveToNode({ snapshot, orders, placements, candidate }, chosen.node, {
+        : (whyRunningGroupCannotMoveToNode({ snapshot, overrides, placements, candidate }, chosen.node, {
             byOperator: true,
-          }) ?? whyPrioritiesUndoMove(snapshot, orders, candidate, chosen.node));
+          }) ?? whyPrioritiesUndoMove(snapshot, overrides, candidate, chosen.node));
     if (chosen.node === null || lost !== null) {
       const reasons = lost ? [lost] : chosen.why;
       const nowhere = bound?.why ?? snapshot.wording.reason({ code: 'no-other-node' });
@@ -473,11 +477,11 @@ function planMoves(snapshot: ClusterSnapshot, moved: readonly Package[], to: str
     }
     staying.delete(name);
     placements[name] = { node: chosen.node, state: 'run' };
-    orders = withPackageOverride(orders, name, { at: chosen.node });
+    overrides = withPackageOverride(overrides, name, { at: chosen.node });
     targets[name] = { to: chosen.node, from: here };
   }
   if (refused.length > 0) return { code: code, refused: refused.join('; ') };
-  return { plan: { orders, targets, text: describeMoves(targets) } };
+  return { plan: { overrides, targets, text: describeMoves(targets) } };
 }
 
 export function describeMoves(targets: OperatorRequestTask['targets']): string {
@@ -487,9 +491,12 @@ export function describeMoves(targets: OperatorRequestTask['targets']): string {
 }
 
 /** Returns the packages that run on the node, and the ones that an earlier coordinator had begun to move away from it. */
-function packagesOn({ document: { orders, placements }, packages }: ClusterSnapshot, node: string): Package[] {
+function packagesOn(
+  { clusterState: { orders: overrides, placements }, packages }: ClusterSnapshot,
+  node: string,
+): Package[] {
   return packages.filter(({ name }) => {
-    const { at = node, halted } = orders.packages[name] ?? {};
+    const { at = node, halted } = overrides.packages[name] ?? {};
     return placements[name]?.node === node && (placements[name].state === 'run' || (halted !== true && at !== node));
   });
 }

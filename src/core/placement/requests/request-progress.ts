@@ -10,7 +10,7 @@ export function unmetRequestConditions(
   task: Pick<OperatorRequestTask, 'request' | 'targets' | 'awaits'>,
 ): string[] {
   const { request, targets, awaits } = task;
-  const { kept } = snapshot.document.orders;
+  const { kept } = snapshot.clusterState.orders;
   switch (request.ask) {
     case 'cluster-halt':
       return snapshot.packages.flatMap(({ name }) => stillHeldOn(snapshot, name, Object.keys(snapshot.nodes)));
@@ -27,7 +27,7 @@ export function unmetRequestConditions(
     case 'node-fenced':
       // In maintenance mode, the request is complete only once the cluster state records the node as fenced, because
       // ending maintenance depends on that record.
-      if (kept && snapshot.document.fences?.[request.node]?.state !== 'done')
+      if (kept && snapshot.clusterState.fences?.[request.node]?.state !== 'done')
         return [`${request.node} is not marked as fenced yet`];
       return notStartedYet(snapshot, awaits);
     case 'node-run':
@@ -44,7 +44,7 @@ export function unmetRequestConditions(
         ...notStartedYet(snapshot, awaits),
       ];
     case 'node-unfence':
-      return snapshot.document.fences?.[request.node] === undefined ? [] : [`${request.node} is not unfenced yet`];
+      return snapshot.clusterState.fences?.[request.node] === undefined ? [] : [`${request.node} is not unfenced yet`];
     case 'package-disable':
     case 'package-reset-failed':
     case 'package-lock':
@@ -70,17 +70,17 @@ function notArrivedYet(snapshot: ClusterSnapshot, targets: OperatorRequestTask['
   return Object.entries(targets).flatMap(([name, { to }]) => awaited(snapshot, name, to));
 }
 
-function stillDraining({ document }: ClusterSnapshot, name: string): string[] {
-  const node = drainingNodeOf(document.placements[name]);
+function stillDraining({ clusterState }: ClusterSnapshot, name: string): string[] {
+  const node = drainingNodeOf(clusterState.placements[name]);
   return node === null ? [] : [`${name} is still draining its connections on ${node}`];
 }
 
-function isVoting({ document: { voters } }: ClusterSnapshot, node: string): boolean {
+function isVoting({ clusterState: { voters } }: ClusterSnapshot, node: string): boolean {
   return [...voters.next, ...(voters.previous ?? [])].some(({ name }) => name === node);
 }
 
 function awaited(snapshot: ClusterSnapshot, name: string, to: string): string[] {
-  const placement = snapshot.document.placements[name];
+  const placement = snapshot.clusterState.placements[name];
   if (placement?.node !== to) {
     const still = placement?.node == null ? '' : ` and is still stopping on ${placement.node}`;
     return [`${name} is not assigned to ${to} yet${still}`];
@@ -91,7 +91,7 @@ function awaited(snapshot: ClusterSnapshot, name: string, to: string): string[] 
 /** Describes the listed packages that are placed on a live node, or are about to be, but do not run there yet. */
 function notStartedYet(snapshot: ClusterSnapshot, names: readonly string[]): string[] {
   if (names.length === 0) return [];
-  const { verdicts } = decidePlacements(snapshot, snapshot.document.orders);
+  const { verdicts } = decidePlacements(snapshot, snapshot.clusterState.orders);
   return names.flatMap((name) => {
     const verdict = verdicts[name];
     if (verdict?.to !== 'node' || snapshot.nodes[verdict.node]?.health !== 'alive') return [];
@@ -105,7 +105,7 @@ function stillHeldOn(snapshot: ClusterSnapshot, name: string, nodes: readonly st
     .filter((node) => {
       const there = snapshot.nodes[node];
       if (there?.health !== 'alive' && there?.health !== 'suspect') return false;
-      const placement = snapshot.document.placements[name];
+      const placement = snapshot.clusterState.placements[name];
       const halts = placement?.node === node && placement.state === 'run';
       return halts || there.jobs[name]?.held === true;
     })

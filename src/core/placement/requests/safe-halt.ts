@@ -9,10 +9,10 @@ import { rehearsePlacements } from '../reporting/failover-rehearsal.js';
 import type { ClusterSnapshot } from '../state.js';
 
 /** Returns which package the orders would leave without a node, and why, or null if there is none. */
-export function whyHaltIsUnsafe(snapshot: ClusterSnapshot, orders: OperatorOverrides, node: string): string | null {
+export function whyHaltIsUnsafe(snapshot: ClusterSnapshot, overrides: OperatorOverrides, node: string): string | null {
   const before = rehearsePlacements(snapshot);
-  const after = rehearsePlacements({ ...snapshot, document: { ...snapshot.document, orders } });
-  const [now, inTheEnd] = [snapshot, after].map((it) => decidePlacements(it, orders).verdicts);
+  const after = rehearsePlacements({ ...snapshot, clusterState: { ...snapshot.clusterState, orders: overrides } });
+  const [now, inTheEnd] = [snapshot, after].map((it) => decidePlacements(it, overrides).verdicts);
   for (const { name, dependsOn } of snapshot.packages) {
     if (!runsIn(before, name)) continue;
     // A package that finds room only after others have made way is down in the meantime.
@@ -24,7 +24,7 @@ export function whyHaltIsUnsafe(snapshot: ClusterSnapshot, orders: OperatorOverr
   return null;
 }
 
-function runsIn({ document, nodes }: ClusterSnapshot, name: string): boolean {
-  const { node = null, state } = document.placements[name] ?? {};
+function runsIn({ clusterState, nodes }: ClusterSnapshot, name: string): boolean {
+  const { node = null, state } = clusterState.placements[name] ?? {};
   return state === 'run' && node !== null && nodes[node]?.health !== 'lost';
 }

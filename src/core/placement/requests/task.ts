@@ -125,7 +125,7 @@ export function dropUnansweredTasks({ state }: PlacementStageContext): void {
 }
 
 export interface PlannedOperatorTasks {
-  orders: OperatorOverrides;
+  overrides: OperatorOverrides;
   tasks: OperatorRequestTask[];
 }
 
@@ -135,16 +135,18 @@ export interface PlannedOperatorTasks {
  */
 export function planNewOperatorTasks(context: PlacementStageContext, snapshot: ClusterSnapshot): PlannedOperatorTasks {
   const beginning: PlannedOperatorTasks = {
-    orders: withFailedHaltsUndone(context.state, snapshot.document.orders),
+    overrides: withFailedHaltsUndone(context.state, snapshot.clusterState.orders),
     tasks: [],
   };
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || task.begun) continue;
-    const document = { ...snapshot.document, orders: beginning.orders };
+    const clusterState = { ...snapshot.clusterState, orders: beginning.overrides };
     // Check the names again, because the configuration may have changed since the request was made.
     const refused = unknownNameInRequest(context.env.cluster, task.request);
     const planned =
-      refused === null ? planRequest({ ...snapshot, document }, task) : ({ code: 'unknown-name', refused } as const);
+      refused === null
+        ? planRequest({ ...snapshot, clusterState }, task)
+        : ({ code: 'unknown-name', refused } as const);
     if ('refused' in planned) finish(context, task, { ok: false, code: planned.code, text: planned.refused });
     else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
     else if (task.request.dryRun === true) {
@@ -157,13 +159,13 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
     } else if (planned.plan.fence !== undefined && refusedFence(context, planned.plan.fence, task)) {
       continue;
     } else {
-      const { text, targets, awaits = [], orders } = planned.plan;
+      const { text, targets, awaits = [], overrides } = planned.plan;
       Object.assign(task, { text, targets, awaits });
       const warnings = describeMissingListeners(snapshot, task, planned.plan);
       if (warnings.length > 0) task.listenerWarnings = warnings;
       noteSourceObstacle(snapshot, task);
       for (const [name, { to }] of Object.entries(targets)) context.state.requestedNodes[name] = to;
-      beginning.orders = orders;
+      beginning.overrides = overrides;
       beginning.tasks.push(task);
     }
   }
@@ -263,7 +265,7 @@ function lockedMeanwhile(
 }
 
 function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask): string | null {
-  const { placements, orders } = snapshot.document;
+  const { placements, orders: overrides } = snapshot.clusterState;
   for (const [name, { to }] of Object.entries(targets)) {
     const candidate = findPackage(snapshot, name);
     if (candidate === undefined) continue;
@@ -274,7 +276,7 @@ function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask)
       continue;
     }
     const view = snapshotForRequestedMove(snapshot, name);
-    const blocker = findBlocker({ snapshot: view, orders, placements, candidate }, to, { byOperator: true });
+    const blocker = findBlocker({ snapshot: view, overrides, placements, candidate }, to, { byOperator: true });
     if (blocker !== null) return `${name} can no longer move to ${to}: ${snapshot.wording.reason(blocker)}`;
   }
   return null;

@@ -129,7 +129,7 @@ export function advanceFirstClaims(context: TakeoverContext): void {
   const { env, state, servingPermission } = context;
   const claims = state.floating.firstClaims;
   if (claims === undefined) return;
-  const orders = servingPermission.document?.orders;
+  const overrides = servingPermission.document?.orders;
   claims.isAllServed = true;
   claims.waiting = [];
   for (const name of Object.keys({ ...claims.probes, ...claims.inherited }))
@@ -137,7 +137,7 @@ export function advanceFirstClaims(context: TakeoverContext): void {
   for (const [name, job] of Object.entries(env.jobs)) {
     if (job.state !== 'halted' || state.floating.adopting.includes(name)) claims.served[name] = true;
     // Other software may take the addresses of a package that an operator has stopped.
-    else if (orders?.clusterHalted || orders?.packages[name]?.halted) delete claims.served[name];
+    else if (overrides?.clusterHalted || overrides?.packages[name]?.halted) delete claims.served[name];
     const isSettled = !(name in claims.probes || name in claims.inherited);
     if (name in claims.inherited) advanceInheritance(context, claims, name);
     const doubt = claimDoubt(context, claims, name);

@@ -14,14 +14,14 @@ export function snapshotPermissionToServe({
   leaseEnd,
   may,
   heldByPeers = [],
-  document,
+  document: clusterState,
   isKept,
   unleased,
 }: PermissionToServePackages): PermissionToServeSnapshot {
   return {
     leaseEnd,
     may,
-    version: document?.version ?? null,
+    version: clusterState?.version ?? null,
     ...(heldByPeers.length > 0 && { heldByPeers }),
     ...(isKept && { isKept }),
     ...(unleased && { unleased }),

@@ -80,11 +80,11 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   const programs = programsOfPackage(env.cluster, name);
   if (stack.length !== programs.length || env.jobs[name]!.state === 'halting') return false;
   return stack.every(
-    (start, i) =>
-      start.program === programs[i]!.id &&
-      hasStartedSuccessfully(start) &&
-      !start.hasFailed &&
-      !isProgramStopping(course, start),
+    (run, i) =>
+      run.program === programs[i]!.id &&
+      hasStartedSuccessfully(run) &&
+      !run.hasFailed &&
+      !isProgramStopping(course, run),
   );
 }
 

@@ -20,7 +20,7 @@ import { readMac } from '../../wire/mac.js';
 import { macvlanName } from '../../wire/macvlan.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
-import { decodeMacTest, encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
+import { decodeMacTest, encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import type { Input, Ms } from '../../input.js';
 import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
@@ -282,7 +282,7 @@ function settle(
 }
 
 /** Handles a peer's report of whether it received the test frame. */
-function handlePeerReport(context: TakeoverContext, node: string, { token, macs }: TestWords): void {
+function handlePeerReport(context: TakeoverContext, node: string, { token, macs }: MacTestMessage): void {
   const found = Object.entries(context.state.floating.macTests.own).find(([, { asking }]) => asking?.token === token);
   if (found === undefined) return;
   const [name, test] = found;

@@ -8,7 +8,7 @@ import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
 import { readMac } from '../../wire/mac.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
-import { encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
+import { encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import type { Ms } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingMacs } from '../floating/floating-address.js';
@@ -26,7 +26,7 @@ const RECORDED_MACS_MAX = 64;
 const LISTENING_MAX = 64;
 
 /** Handles a peer's request to report whether frames from these MACs arrive here. */
-export function handleMacTestRequest(context: TakeoverContext, node: string, { token, macs }: TestWords): void {
+export function handleMacTestRequest(context: TakeoverContext, node: string, { token, macs }: MacTestMessage): void {
   const { state, now } = context;
   const { macTests } = state.floating;
   if (macTests.listening.some((x) => x.node === node && x.token === token)) return;

@@ -17,55 +17,55 @@ import type { TrackedProgramRun } from './state.js';
 const SLOWEST_RETRY_MS: Ms = 750;
 
 /** Schedules the monitor whose pass starts the watch. In a large cluster, it leaves the CPU to the other packages' starts. */
-export function scheduleFirstEarlyMonitor(cluster: Cluster, start: TrackedProgramRun, now: Ms): void {
-  start.early ??= { since: now, dueAt: now + crashRetryMs(cluster) + 40 * batchIntervalMs(cluster) };
+export function scheduleFirstEarlyMonitor(cluster: Cluster, run: TrackedProgramRun, now: Ms): void {
+  run.early ??= { since: now, dueAt: now + crashRetryMs(cluster) + 40 * batchIntervalMs(cluster) };
 }
 
 /** Schedules an immediate monitor for the programs with these start command IDs, and invalidates any monitor in progress. */
 export function monitorVanishedPrograms({ env, state, now }: TakeoverContext, ids: readonly string[]): void {
   const vanished = new Set(ids);
   for (const { runs } of Object.values(state.programs))
-    for (const start of runs)
-      if (vanished.has(start.id) && findProgramOfRun(env.cluster, start)?.detectsCrash)
-        start.early = { since: now, dueAt: now, isOutdated: true };
+    for (const run of runs)
+      if (vanished.has(run.id) && findProgramOfRun(env.cluster, run)?.detectsCrash)
+        run.early = { since: now, dueAt: now, isOutdated: true };
 }
 
 /** Cancels the early monitors of a program that has no process to watch, such as a file system. */
-export function dropNeedlessEarlyMonitor(start: TrackedProgramRun, program: PackageProgram): void {
-  const hasNoKnownProcess = start.kind !== 'systemd' && start.isGone && !start.hasPassed;
-  if (!program.detectsCrash || hasNoKnownProcess) delete start.early;
+export function dropNeedlessEarlyMonitor(run: TrackedProgramRun, program: PackageProgram): void {
+  const hasNoKnownProcess = run.kind !== 'systemd' && run.isGone && !run.hasPassed;
+  if (!program.detectsCrash || hasNoKnownProcess) delete run.early;
 }
 
 /** The start of a unit or an OCF agent ends when the program is ready, but that of an `exec` program may end earlier. */
-function isKnownToBeReady(start: TrackedProgramRun): boolean {
-  return start.kind !== 'exec' || start.hasPassed === true;
+function isKnownToBeReady(run: TrackedProgramRun): boolean {
+  return run.kind !== 'exec' || run.hasPassed === true;
 }
 
 /** Schedules or ends the early monitors after a monitor has ended, and returns whether its result counts. */
 export function reviewEarlyMonitor(
   { env: { cluster }, now }: TakeoverContext,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
   monitor: TrackedProgramRun,
 ): boolean {
-  const program = findProgramOfRun(cluster, start);
+  const program = findProgramOfRun(cluster, run);
   if (!program?.detectsCrash) return true;
-  if (start.early?.isOutdated) return false;
+  if (run.early?.isOutdated) return false;
   if (hasMonitorPassed(monitor)) {
-    start.hasPassed = true;
-    delete start.early;
+    run.hasPassed = true;
+    delete run.early;
   }
-  if (monitor.unitState === 'changing') start.early ??= { since: now, dueAt: now };
-  const { early } = start;
+  if (monitor.unitState === 'changing') run.early ??= { since: now, dueAt: now };
+  const { early } = run;
   if (early === undefined) return true;
   const askedAt = early.askedAt ?? now;
   early.dueAt = now + Math.max(crashRetryMs(cluster), Math.min((now - early.since) / 4, SLOWEST_RETRY_MS));
-  if (!isKnownToBeReady(start)) return askedAt >= early.since + program.everyMs;
+  if (!isKnownToBeReady(run)) return askedAt >= early.since + program.everyMs;
   if (monitorResult(monitor) !== 'ill') {
     delete early.goneSince;
     return true;
   }
   // systemd knows whether the unit has crashed. Any other program may be between an administrator's stop and start.
-  if (start.kind === 'systemd' && monitor.unitState !== 'stopped') return true;
+  if (run.kind === 'systemd' && monitor.unitState !== 'stopped') return true;
   early.goneSince ??= askedAt;
   early.dueAt = early.goneSince + RESTART_GRACE_MS;
   return askedAt >= early.dueAt;

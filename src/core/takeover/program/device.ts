@@ -22,8 +22,8 @@ const RECHECK_MS: Ms = 2000;
  * Returns whether the program's block device must still be verified to be unused. If a program earlier in the start
  * order uses the same device, the check is left until that program has stopped.
  */
-export function awaitsDeviceRelease(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  const { exclusive, device, deviceCheck, rank } = start;
+export function awaitsDeviceRelease(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  const { exclusive, device, deviceCheck, rank } = run;
   if (!exclusive || device === undefined || deviceCheck?.sight === 'gone') return false;
   return !programStartRunsOldestFirst(programState).some(
     (other) => other.rank < rank && other.exclusive && other.device?.number === device.number,
@@ -37,10 +37,10 @@ export function nextDeviceCheckAt({ deviceCheck }: TrackedProgramRun): Ms {
 export function checkDeviceIsFree(
   { env, state, now, out }: TakeoverContext,
   programState: PackageProgramState,
-  start: TrackedProgramRun,
+  trackedRun: TrackedProgramRun,
 ): void {
-  if (now < nextDeviceCheckAt(start)) return;
-  const { package: owner, program, name, kind, rank } = start;
+  if (now < nextDeviceCheckAt(trackedRun)) return;
+  const { package: owner, program, name, kind, rank } = trackedRun;
   const run: ProgramRun = {
     id: `${env.incarnation}-${nextRequestId(state)}`,
     package: owner,
@@ -51,7 +51,7 @@ export function checkDeviceIsFree(
     timeoutMs: WITHIN_MS,
     isCleanUp: false,
     does: 'look',
-    device: start.device!,
+    device: trackedRun.device!,
     isBegun: false,
     outcome: null,
     isGone: false,
@@ -59,7 +59,7 @@ export function checkDeviceIsFree(
   programState.runs.push({ ...run });
   // Rule X6: never kill the processes that use the device if the package has already moved to another node (`isStale`).
   // Killing the last one unmounts the file system, which would overwrite the new active node's data.
-  const killsHolders = !start.isStale && findProgramOfRun(env.cluster, start)?.commands.force !== undefined;
+  const killsHolders = !trackedRun.isStale && findProgramOfRun(env.cluster, trackedRun)?.commands.force !== undefined;
   const limits = { withinMs: WITHIN_MS, leaves: false, awaitsStuck: true } as const;
   out.push({
     kind: 'run-program',
@@ -80,14 +80,14 @@ export function handleFinishedDeviceFreeChecks(context: TakeoverContext, program
     const { does, device, outcome, lastLine } = run;
     if (does !== 'look' || device === undefined || !run.isGone) continue;
     discardProgramRunRecord(context, programState, run);
-    const start = findRunForProgram(programState, run, 'start');
-    if (start === undefined || outcome === null || !run.id.startsWith(context.env.incarnation)) continue;
+    const trackedRun = findRunForProgram(programState, run, 'start');
+    if (trackedRun === undefined || outcome === null || !run.id.startsWith(context.env.incarnation)) continue;
     const code = outcome.how === 'exited' ? outcome.code : null;
     const finding = code === FREE ? 'gone' : code === BUSY ? 'there' : 'unknown';
     const failure = `baton cannot tell whether ${device.path} is still in use, because the check ${context.env.wording.agentOutcome(outcome)}${lastLine ? `: ${lastLine}` : ''}`;
     const text =
       finding === 'there' ? `${run.name} has stopped, but ${lastLine ?? `${device.path} is still in use`}` : failure;
-    start.deviceCheck = { sight: finding, text, at: context.now };
-    if (finding === 'gone' && lastLine) logProgramState(context, start, 'halted', 'done', lastLine);
+    trackedRun.deviceCheck = { sight: finding, text, at: context.now };
+    if (finding === 'gone' && lastLine) logProgramState(context, trackedRun, 'halted', 'done', lastLine);
   }
 }

@@ -143,8 +143,8 @@ function handleAgentReport(context: TakeoverContext, request: Request<'agent-rep
       code: 'unknown-name',
       text: `specify which program the report is for: --program ${reporting.map((one) => one.name).join('|')}`,
     };
-  const start = programStartRunsOldestFirst(programState).find((run) => run.program === program.id);
-  if (start === undefined || isProgramStopping(programState, start))
+  const trackedRun = programStartRunsOldestFirst(programState).find((run) => run.program === program.id);
+  if (trackedRun === undefined || isProgramStopping(programState, trackedRun))
     return {
       ok: false,
       code: 'wrong-state',
@@ -153,8 +153,8 @@ function handleAgentReport(context: TakeoverContext, request: Request<'agent-rep
   const message = request.text?.replace(/\p{Cc}+/gu, ' ').slice(0, TEXT_MAX);
   const text = `${program.name} reports ${result}${message ? `: ${message}` : ''}`;
   if (request.dryRun) return { ok: true, text: `dry run: ${text}` };
-  if (start.reportBy !== undefined) start.reportBy = now + program.reportsWithinMs!;
-  if (result === 'failed') start.reportedFailure = text;
-  setDegradedReason(start, 'report', result === 'degraded' ? text : null);
+  if (trackedRun.reportBy !== undefined) trackedRun.reportBy = now + program.reportsWithinMs!;
+  if (result === 'failed') trackedRun.reportedFailure = text;
+  setDegradedReason(trackedRun, 'report', result === 'degraded' ? text : null);
   return { ok: true, text };
 }

@@ -26,32 +26,32 @@ export interface LeftoverProgram {
 }
 
 /** Returns whether a stopped program is confirmed to be gone and its block device to be free. */
-export function isConfirmedStopped(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  return isProgramGone(programState, start) && !awaitsDeviceRelease(programState, start);
+export function isConfirmedStopped(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  return isProgramGone(programState, run) && !awaitsDeviceRelease(programState, run);
 }
 
 /** Returns whether a stopped program is confirmed to be gone, regardless of the block device that it had mounted. */
-export function isProgramGone(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  if (!start.exclusive || start.kind === 'service' || start.outcome?.how === 'refused') return true;
-  const halt = findRunForProgram(programState, start, 'halt');
+export function isProgramGone(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  if (!run.exclusive || run.kind === 'service' || run.outcome?.how === 'refused') return true;
+  const halt = findRunForProgram(programState, run, 'halt');
   const hasStoppedCleanly = halt !== undefined && commandResult(halt) === 'done';
-  if (!start.exclusive.hasMonitor) return hasStoppedCleanly;
-  const finding = programState.looks[start.program]?.sight;
+  if (!run.exclusive.hasMonitor) return hasStoppedCleanly;
+  const finding = programState.looks[run.program]?.sight;
   // An OCF agent that lacks a required tool exits with "not installed" for every action, so it has started nothing and
   // its program counts as gone.
   const lacksTool =
-    start.kind === 'ocf' && start.outcome?.how === 'exited' && start.outcome.code === OCF_EXIT_CODE.notInstalled;
+    run.kind === 'ocf' && run.outcome?.how === 'exited' && run.outcome.code === OCF_EXIT_CODE.notInstalled;
   return finding === 'gone' || (finding === 'unwell' && (hasStoppedCleanly || lacksTool));
 }
 
 /** Returns whether the program was stopped, and probed if that is possible, but is still not gone. */
-export function isLeftOverAfterStop(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  if (!hasStopCompleted(programState, start) || isProgramGone(programState, start)) return false;
-  return !start.exclusive!.hasMonitor || programState.looks[start.program] !== undefined;
+export function isLeftOverAfterStop(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  if (!hasStopCompleted(programState, run) || isProgramGone(programState, run)) return false;
+  return !run.exclusive!.hasMonitor || programState.looks[run.program] !== undefined;
 }
 
-export function mayForceStop(cluster: Cluster, start: TrackedProgramRun): boolean {
-  return !start.isForced && !start.isStale && findProgramOfRun(cluster, start)?.commands.force !== undefined;
+export function mayForceStop(cluster: Cluster, run: TrackedProgramRun): boolean {
+  return !run.isForced && !run.isStale && findProgramOfRun(cluster, run)?.commands.force !== undefined;
 }
 
 /**

@@ -33,15 +33,15 @@ export function runDueMonitor(
   if (busy.length > 0 && now < (programState.monitorsWaitUntil ?? 0)) return;
   delete programState.monitorsWaitUntil;
   const stack = programStartRunsOldestFirst(programState);
-  for (const start of stack) {
-    const { commands, everyMs, reportsWithinMs, detectsCrash } = programs[start.rank]!;
-    if (detectsCrash && start.monitorAt === undefined) scheduleFirstEarlyMonitor(context.env.cluster, start, now);
-    dropNeedlessEarlyMonitor(start, programs[start.rank]!);
-    if (commands.monitor !== undefined) start.monitorAt ??= now + everyMs;
-    if (reportsWithinMs !== undefined) start.reportBy ??= now + reportsWithinMs;
+  for (const run of stack) {
+    const { commands, everyMs, reportsWithinMs, detectsCrash } = programs[run.rank]!;
+    if (detectsCrash && run.monitorAt === undefined) scheduleFirstEarlyMonitor(context.env.cluster, run, now);
+    dropNeedlessEarlyMonitor(run, programs[run.rank]!);
+    if (commands.monitor !== undefined) run.monitorAt ??= now + everyMs;
+    if (reportsWithinMs !== undefined) run.reportBy ??= now + reportsWithinMs;
   }
   const [first] = stack
-    .filter((start) => nextMonitorAt(start) <= now && !findRunForProgram(programState, start, 'monitor'))
+    .filter((run) => nextMonitorAt(run) <= now && !findRunForProgram(programState, run, 'monitor'))
     .sort((a, b) => nextMonitorAt(a) - nextMonitorAt(b));
   if (first === undefined) return;
   const program = programs[first.rank]!;
@@ -62,19 +62,19 @@ export function nextMonitorAt({ early, monitorAt }: TrackedProgramRun): Ms {
 }
 
 /** Returns the deepest OCF check level that is due. */
-function nextCheckLevel({ now }: TakeoverContext, start: TrackedProgramRun, { ocf }: PackageProgram): number {
+function nextCheckLevel({ now }: TakeoverContext, run: TrackedProgramRun, { ocf }: PackageProgram): number {
   const deepestFirst = Object.entries(ocf?.depths ?? {}).reverse();
   for (const [depth, everyMs] of deepestFirst) {
-    const deepAt = (start.deepAt ??= {});
+    const deepAt = (run.deepAt ??= {});
     if (now < (deepAt[depth] ??= now + everyMs)) continue;
-    start.depth = Number(depth);
+    run.depth = Number(depth);
     deepAt[depth] = now + everyMs;
-    return start.depth;
+    return run.depth;
   }
   // A deep check that timed out is repeated at the same level, because a successful shallow check in between would hide
   // the hang.
-  if (!start.silences) delete start.depth;
-  return start.depth ?? 0;
+  if (!run.silences) delete run.depth;
+  return run.depth ?? 0;
 }
 
 /**
@@ -83,46 +83,46 @@ function nextCheckLevel({ now }: TakeoverContext, start: TrackedProgramRun, { oc
  */
 export function detectProgramFailure(
   context: TakeoverContext,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
   monitor: TrackedProgramRun | undefined,
 ): string | null {
   const { env, now } = context;
-  if (start.reportedFailure !== undefined) return start.reportedFailure;
-  if (now >= (start.reportBy ?? Infinity))
-    return `${start.name} did not send a report within the time set by reportsWithin`;
-  if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, start, monitor)) return null;
+  if (run.reportedFailure !== undefined) return run.reportedFailure;
+  if (now >= (run.reportBy ?? Infinity))
+    return `${run.name} did not send a report within the time set by reportsWithin`;
+  if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, run, monitor)) return null;
   const finding = monitorResult(monitor);
-  start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
-  const awaited = finding === 'ill' ? netAwaitedByRoute(context, start) : undefined;
+  run.silences = finding === 'silent' ? (run.silences ?? 0) + 1 : 0;
+  const awaited = finding === 'ill' ? netAwaitedByRoute(context, run) : undefined;
   if (awaited !== undefined) {
-    setDegradedReason(start, 'monitor', `${start.name} is added when network ${awaited} returns`);
+    setDegradedReason(run, 'monitor', `${run.name} is added when network ${awaited} returns`);
     return null;
   }
-  setDegradedReason(start, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
-  return finding === 'ill' || start.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? env.wording.runEnd(monitor) : null;
+  setDegradedReason(run, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
+  return finding === 'ill' || run.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? env.wording.runEnd(monitor) : null;
 }
 
 /**
  * Clears the program's report deadline and any failure that it reported. Neither counts while baton is not monitoring
  * the program.
  */
-export function clearProgramHealthReportState(start: TrackedProgramRun): void {
-  delete start.reportBy;
-  delete start.reportedFailure;
+export function clearProgramHealthReportState(run: TrackedProgramRun): void {
+  delete run.reportBy;
+  delete run.reportedFailure;
 }
 
 /** Drops the deadlines and findings that a change of the program's configuration has outdated. */
-export function adoptMonitoringSettings(start: TrackedProgramRun, before: PackageProgram, after: PackageProgram): void {
-  if (after.reportsWithinMs !== before.reportsWithinMs) delete start.reportBy;
-  if (after.reportsWithinMs === undefined) setDegradedReason(start, 'report', null);
+export function adoptMonitoringSettings(run: TrackedProgramRun, before: PackageProgram, after: PackageProgram): void {
+  if (after.reportsWithinMs !== before.reportsWithinMs) delete run.reportBy;
+  if (after.reportsWithinMs === undefined) setDegradedReason(run, 'report', null);
   const hasNewSchedule = after.everyMs !== before.everyMs || after.detectsCrash !== before.detectsCrash;
-  if (after.commands.monitor === undefined || hasNewSchedule) delete start.monitorAt;
-  if (after.commands.monitor === undefined) setDegradedReason(start, 'monitor', null);
+  if (after.commands.monitor === undefined || hasNewSchedule) delete run.monitorAt;
+  if (after.commands.monitor === undefined) setDegradedReason(run, 'monitor', null);
 }
 
-export function setDegradedReason(start: TrackedProgramRun, by: 'monitor' | 'report', text: string | null): void {
-  if (text !== null) (start.degraded ??= {})[by] = text;
-  else delete start.degraded?.[by];
+export function setDegradedReason(run: TrackedProgramRun, by: 'monitor' | 'report', text: string | null): void {
+  if (text !== null) (run.degraded ??= {})[by] = text;
+  else delete run.degraded?.[by];
 }
 
 export function degradedReason({ degraded }: TrackedProgramRun): string | undefined {

@@ -42,34 +42,33 @@ export function handleFinishedProgramCommands(context: TakeoverContext): void {
     endFailure(context, name, programState);
     handleFinishedStopProbes(context, programState);
     markProgramsOfMovedAwayPackage(context, name, programState);
-    for (const start of programStartRunsOldestFirst(programState)) reviewProgram(context, programState, start);
+    for (const run of programStartRunsOldestFirst(programState)) reviewProgram(context, programState, run);
   }
 }
 
-function reviewProgram(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
-  const monitor = findRunForProgram(programState, start, 'monitor');
+function reviewProgram(context: TakeoverContext, programState: PackageProgramState, run: TrackedProgramRun): void {
+  const monitor = findRunForProgram(programState, run, 'monitor');
   if (monitor?.isGone) discardProgramRunRecord(context, programState, monitor);
-  if (start.hasFailed || isProgramStopping(programState, start)) return;
-  if (isMonitoringSuspended(context, start.package)) return clearProgramHealthReportState(start);
-  const isHere = packageEpochIfAllowedToServe(context, start.package) !== null;
+  if (run.hasFailed || isProgramStopping(programState, run)) return;
+  if (isMonitoringSuspended(context, run.package)) return clearProgramHealthReportState(run);
+  const isHere = packageEpochIfAllowedToServe(context, run.package) !== null;
   // Do not evaluate a program's failure while this node may not serve the package, unless the program also runs on
   // standby nodes. It is evaluated once the node may serve again, if the program is still there.
-  if (!isHere && !isKeptWarm(context, start)) return;
-  const text = hasProgramFailedOrExited(start)
-    ? context.env.wording.runEnd(start)
-    : detectProgramFailure(context, start, monitor);
+  if (!isHere && !isKeptWarm(context, run)) return;
+  const text = hasProgramFailedOrExited(run)
+    ? context.env.wording.runEnd(run)
+    : detectProgramFailure(context, run, monitor);
   if (text === null) return;
-  start.hasFailed = true;
-  if (!isHere) retryWarmProgram(context, programState, start, text);
-  else if (hasStartedSuccessfully(start) || netAwaitedByRoute(context, start) !== undefined)
-    restartOrGiveUp(context, programState, start, text);
-  else giveUp(context, programState, start, commandResult(start) === 'everywhere' ? 'everywhere' : 'here', text);
+  run.hasFailed = true;
+  if (!isHere) retryWarmProgram(context, programState, run, text);
+  else if (hasStartedSuccessfully(run) || netAwaitedByRoute(context, run) !== undefined)
+    restartOrGiveUp(context, programState, run, text);
+  else giveUp(context, programState, run, commandResult(run) === 'everywhere' ? 'everywhere' : 'here', text);
 }
 
-function isKeptWarm({ env }: TakeoverContext, start: TrackedProgramRun): boolean {
+function isKeptWarm({ env }: TakeoverContext, run: TrackedProgramRun): boolean {
   return (
-    findProgramOfRun(env.cluster, start)?.warm === true &&
-    !['starting', 'running'].includes(env.jobs[start.package]!.state)
+    findProgramOfRun(env.cluster, run)?.warm === true && !['starting', 'running'].includes(env.jobs[run.package]!.state)
   );
 }
 
@@ -80,10 +79,10 @@ function isKeptWarm({ env }: TakeoverContext, start: TrackedProgramRun): boolean
 function retryWarmProgram(
   context: TakeoverContext,
   programState: PackageProgramState,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
   text: string,
 ): void {
-  logProgramState(context, start, 'failed', 'failed', text);
+  logProgramState(context, run, 'failed', 'failed', text);
   programState.startAt = context.now + PAUSE_LONGEST;
   programState.lastFailure = text;
 }
@@ -91,18 +90,18 @@ function retryWarmProgram(
 function restartOrGiveUp(
   context: TakeoverContext,
   programState: PackageProgramState,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
   text: string,
 ): void {
   const { env, now } = context;
-  logProgramState(context, start, 'failed', 'failed', text);
-  const program = findProgramOfRun(env.cluster, start);
+  logProgramState(context, run, 'failed', 'failed', text);
+  const program = findProgramOfRun(env.cluster, run);
   if (program === undefined) return;
   const recentRestarts = (programState.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
   if (recentRestarts.length >= program.restarts) {
-    if (findPackage(env.cluster, start.package)?.onFailure === 'kill')
+    if (findPackage(env.cluster, run.package)?.onFailure === 'kill')
       for (const each of startRunsOfMovingPrograms(env.cluster, programState)) each.isDoomed = true;
-    return giveUp(context, programState, start, 'here', text);
+    return giveUp(context, programState, run, 'here', text);
   }
   programState.restarts[program.id] = [...recentRestarts, now];
   programState.startAt =
@@ -110,7 +109,7 @@ function restartOrGiveUp(
   programState.cause = 'restart';
   programState.lastFailure = text;
   const evidence = { restart: `${recentRestarts.length + 1} of ${program.restarts}` };
-  recordDecision(context, start.package, `${text}. baton restarts the program on this node`, 'restart', evidence);
+  recordDecision(context, run.package, `${text}. baton restarts the program on this node`, 'restart', evidence);
 }
 
 /**
@@ -170,13 +169,13 @@ export function forgetStoppedPrograms(context: TakeoverContext): void {
     for (const run of programState.runs)
       if (run.does !== 'start' && run.isGone && run.endedBy === 'loss')
         discardProgramRunRecord(context, programState, run);
-    for (const start of programStartRunsOldestFirst(programState).reverse()) {
+    for (const run of programStartRunsOldestFirst(programState).reverse()) {
       const awaitsVerdict =
-        !isProgramStopping(programState, start) &&
+        !isProgramStopping(programState, run) &&
         (context.now < programStopDeferredUntil(context, name) || isMonitoringSuspended(context, name));
-      if (awaitsVerdict || !hasStopCompleted(programState, start) || !isConfirmedStopped(programState, start)) break;
-      reviewHalt(context, programState, start);
-      discardProgramRunRecord(context, programState, start);
+      if (awaitsVerdict || !hasStopCompleted(programState, run) || !isConfirmedStopped(programState, run)) break;
+      reviewHalt(context, programState, run);
+      discardProgramRunRecord(context, programState, run);
     }
     // Discard the records of a program's other commands only after that of its start command. If the daemon died in
     // between, a start record alone would make the program look as if it were running.
@@ -186,22 +185,22 @@ export function forgetStoppedPrograms(context: TakeoverContext): void {
   }
 }
 
-function reviewHalt(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
-  const halt = findRunForProgram(programState, start, 'halt');
-  if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, start, 'halted', 'done');
+function reviewHalt(context: TakeoverContext, programState: PackageProgramState, run: TrackedProgramRun): void {
+  const halt = findRunForProgram(programState, run, 'halt');
+  if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, run, 'halted', 'done');
   const text = context.env.wording.runEnd(halt);
-  logProgramState(context, start, 'halted', 'failed', text);
-  if (start.isBegun && !halt.isBegun)
-    raiseTakeoverAlarm(context, `halt ${start.package}`, 'program-failed', {
-      package: start.package,
-      program: start.program,
+  logProgramState(context, run, 'halted', 'failed', text);
+  if (run.isBegun && !halt.isBegun)
+    raiseTakeoverAlarm(context, `halt ${run.package}`, 'program-failed', {
+      package: run.package,
+      program: run.program,
       isStop: true,
       error: text,
     });
   // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
   // the command found nothing to stop.
-  if (start.isDoomed || start.endedBy === 'loss') return;
-  const placement = context.servingPermission.document?.placements[start.package];
+  if (run.isDoomed || run.endedBy === 'loss') return;
+  const placement = context.servingPermission.document?.placements[run.package];
   if (
     commandResult(halt) === 'everywhere' &&
     placement !== undefined &&

@@ -40,7 +40,7 @@ const statesWithRemovedPrograms = memoizeByObject(({ env, state }: TakeoverConte
  * run on standby nodes.
  */
 export function startRunsOfMovingPrograms(cluster: Cluster, programState: PackageProgramState): TrackedProgramRun[] {
-  return programStartRunsOldestFirst(programState).filter((start) => !findProgramOfRun(cluster, start)?.warm);
+  return programStartRunsOldestFirst(programState).filter((run) => !findProgramOfRun(cluster, run)?.warm);
 }
 
 /** Returns the records of the package's start commands, oldest first. */
@@ -67,26 +67,26 @@ export function isRunInProgress({ does, kind, outcome, isBegun, isGone }: Tracke
   return outcome === null && !(kind === 'service' && isBegun);
 }
 
-export function isProgramStopping(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  if (start.ending !== undefined || start.endedBy === 'order' || start.isStale) return true;
+export function isProgramStopping(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  if (run.ending !== undefined || run.endedBy === 'order' || run.isStale) return true;
   return (
-    findRunForProgram(programState, start, 'halt') !== undefined ||
-    findRunForProgram(programState, start, 'kill') !== undefined
+    findRunForProgram(programState, run, 'halt') !== undefined ||
+    findRunForProgram(programState, run, 'kill') !== undefined
   );
 }
 
 /** Returns whether the program started successfully, whatever has happened to it since. */
-export function hasStartedSuccessfully(start: TrackedProgramRun): boolean {
-  return start.kind === 'service' ? start.isBegun : commandResult(start) === 'done';
+export function hasStartedSuccessfully(run: TrackedProgramRun): boolean {
+  return run.kind === 'service' ? run.isBegun : commandResult(run) === 'done';
 }
 
 /**
  * Returns whether the start command failed, the service exited, or its processes died with the process supervisor
  * (keeper).
  */
-export function hasProgramFailedOrExited(start: TrackedProgramRun): boolean {
-  if (start.outcome === null) return false;
-  return start.kind === 'service' || start.endedBy === 'loss' || commandResult(start) !== 'done';
+export function hasProgramFailedOrExited(run: TrackedProgramRun): boolean {
+  if (run.outcome === null) return false;
+  return run.kind === 'service' || run.endedBy === 'loss' || commandResult(run) !== 'done';
 }
 
 /**
@@ -95,10 +95,10 @@ export function hasProgramFailedOrExited(start: TrackedProgramRun): boolean {
  */
 export function healthyProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
   const stack = programStartRunsOldestFirst(programState);
-  const isHealthy = (start: TrackedProgramRun, i: number): boolean =>
-    start.program === programs[i]?.id &&
-    !(start.hasFailed || start.isDoomed || hasProgramFailedOrExited(start) || isProgramStopping(programState, start));
-  const first = stack.findIndex((start, i) => !isHealthy(start, i));
+  const isHealthy = (run: TrackedProgramRun, i: number): boolean =>
+    run.program === programs[i]?.id &&
+    !(run.hasFailed || run.isDoomed || hasProgramFailedOrExited(run) || isProgramStopping(programState, run));
+  const first = stack.findIndex((run, i) => !isHealthy(run, i));
   return first < 0 ? stack.length : first;
 }
 
@@ -106,21 +106,21 @@ export function healthyProgramCount(programState: PackageProgramState, programs:
 export function runningProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
   return programStartRunsOldestFirst(programState)
     .slice(0, healthyProgramCount(programState, programs))
-    .filter((start) => !isRunInProgress(start)).length;
+    .filter((run) => !isRunInProgress(run)).length;
 }
 
 /** Returns whether systemd must be asked to kill a unit's processes, because they are to be killed or did not stop. */
-export function mustKillSystemdUnit(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  if (start.kind !== 'systemd') return false;
-  const halt = findRunForProgram(programState, start, 'halt');
-  return start.isDoomed === true || (halt?.isGone === true && commandResult(halt) !== 'done');
+export function mustKillSystemdUnit(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  if (run.kind !== 'systemd') return false;
+  const halt = findRunForProgram(programState, run, 'halt');
+  return run.isDoomed === true || (halt?.isGone === true && commandResult(halt) !== 'done');
 }
 
 /** Returns whether all known processes of the program are gone. */
-export function areProcessesGone(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+export function areProcessesGone(programState: PackageProgramState, run: TrackedProgramRun): boolean {
   return (
-    start.isGone &&
-    (!mustKillSystemdUnit(programState, start) || findRunForProgram(programState, start, 'kill')?.isGone === true)
+    run.isGone &&
+    (!mustKillSystemdUnit(programState, run) || findRunForProgram(programState, run, 'kill')?.isGone === true)
   );
 }
 
@@ -128,11 +128,9 @@ export function areProcessesGone(programState: PackageProgramState, start: Track
  * Returns whether every step of stopping the program has run. A supervised service has no stop command, and none is run
  * if the package has already moved to another node.
  */
-export function hasStopCompleted(programState: PackageProgramState, start: TrackedProgramRun): boolean {
-  if (!areProcessesGone(programState, start)) return false;
+export function hasStopCompleted(programState: PackageProgramState, run: TrackedProgramRun): boolean {
+  if (!areProcessesGone(programState, run)) return false;
   return (
-    start.kind === 'service' ||
-    start.isStale === true ||
-    findRunForProgram(programState, start, 'halt')?.isGone === true
+    run.kind === 'service' || run.isStale === true || findRunForProgram(programState, run, 'halt')?.isGone === true
   );
 }

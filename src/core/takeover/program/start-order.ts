@@ -94,7 +94,7 @@ export function mayPackageHaveProgramsRunning(context: TakeoverContext, name: st
   // same storage under another name.
   if (findPackage(cluster, name)!.exclusive && runsOfRemovedPrograms(context).some((run) => run.exclusive)) return true;
   return startRunsOfMovingPrograms(cluster, programState).some(
-    (start) => !(start.isDoomed && areProcessesGone(programState, start)),
+    (run) => !(run.isDoomed && areProcessesGone(programState, run)),
   );
 }
 

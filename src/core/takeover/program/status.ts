@@ -31,18 +31,18 @@ export function programStatuses(
 ): ProgramStatus[] {
   const leftover = findLeftoverProgram(env, pkg.name, programState);
   return programsInStartOrder(pkg).map(({ id, name, kind, commands, restartWindowMs, isRouting }) => {
-    const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+    const run = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
     const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
-    const state = leftover?.program === id ? 'unclean' : stateOf(programState, start);
+    const state = leftover?.program === id ? 'unclean' : stateOf(programState, run);
     const unit = kind === 'systemd' ? commands.start.at(-1)! : name;
     return { name, kind, ...(unit !== name && { unit }), ...(isRouting && { isRouting }), state, restarts };
   });
 }
 
-function stateOf(programState: PackageProgramState, start: TrackedProgramRun | undefined): ProgramStatus['state'] {
-  if (start === undefined) return 'halted';
-  if (isProgramStopping(programState, start)) return 'halting';
-  if (start.hasFailed || hasProgramFailedOrExited(start)) return 'failed';
-  if (isRunInProgress(start)) return 'starting';
-  return degradedReason(start) === undefined ? 'running' : 'degraded';
+function stateOf(programState: PackageProgramState, run: TrackedProgramRun | undefined): ProgramStatus['state'] {
+  if (run === undefined) return 'halted';
+  if (isProgramStopping(programState, run)) return 'halting';
+  if (run.hasFailed || hasProgramFailedOrExited(run)) return 'failed';
+  if (isRunInProgress(run)) return 'starting';
+  return degradedReason(run) === undefined ? 'running' : 'degraded';
 }

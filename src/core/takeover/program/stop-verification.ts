@@ -53,9 +53,9 @@ export function markProgramsToProbeAtStartup(
     const programState = state.programs[pkg.name]!;
     for (const { id, commands, warm } of programsInStartOrder(pkg)) {
       if (warm) continue;
-      const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+      const run = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
       const hasMonitor = commands.monitor !== undefined;
-      if (start) start.exclusive = { epoch: start.exclusive?.epoch ?? BLANK_VERSION, hasMonitor };
+      if (run) run.exclusive = { epoch: run.exclusive?.epoch ?? BLANK_VERSION, hasMonitor };
       else if (hasMonitor && pkg.nodes.includes(env.self.name)) programState.unseen.push(id);
     }
   }
@@ -89,15 +89,14 @@ export function markProgramsOfMovedAwayPackage(
   if (placement?.node == null || placement.node === env.self.name) return;
   const isCutOff = servingPermission.document?.fences?.[env.self.name]?.cut === 'storage';
   const job = env.jobs[name];
-  for (const start of programState.runs) {
-    if (!start.exclusive) continue;
-    const order = compareVersions(start.exclusive.epoch, placement.epoch);
+  for (const run of programState.runs) {
+    if (!run.exclusive) continue;
+    const order = compareVersions(run.exclusive.epoch, placement.epoch);
     // The history of a forced start can replace this run's placement with an older one.
-    if (order === 0 || (order > 0 && !isAfterForce(servingPermission.document!.version, start.exclusive.epoch)))
-      continue;
-    if (job && !start.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
-    start.isStale = start.isDoomed = true;
-    const halt = findRunForProgram(programState, start, 'halt');
+    if (order === 0 || (order > 0 && !isAfterForce(servingPermission.document!.version, run.exclusive.epoch))) continue;
+    if (job && !run.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
+    run.isStale = run.isDoomed = true;
+    const halt = findRunForProgram(programState, run, 'halt');
     if (halt) terminateRun(context, programState, halt, 'at-once');
   }
 }
@@ -137,19 +136,18 @@ export function probeUnverifiedPrograms(
 export function verifyProgramStopped(
   context: TakeoverContext,
   programState: PackageProgramState,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
 ): void {
-  if (isProgramGone(programState, start) && awaitsDeviceRelease(programState, start))
-    return checkDeviceIsFree(context, programState, start);
-  if (isLeftOverAfterStop(programState, start) && mayForceStop(context.env.cluster, start)) {
-    if (!findRunForProgram(programState, start, 'force'))
-      return runProgramCommand(context, programState, start, 'force');
-    start.isForced = true;
-    discardProgramRunRecord(context, programState, findRunForProgram(programState, start, 'halt')!);
-    return runProgramCommand(context, programState, start, 'halt');
+  if (isProgramGone(programState, run) && awaitsDeviceRelease(programState, run))
+    return checkDeviceIsFree(context, programState, run);
+  if (isLeftOverAfterStop(programState, run) && mayForceStop(context.env.cluster, run)) {
+    if (!findRunForProgram(programState, run, 'force')) return runProgramCommand(context, programState, run, 'force');
+    run.isForced = true;
+    discardProgramRunRecord(context, programState, findRunForProgram(programState, run, 'halt')!);
+    return runProgramCommand(context, programState, run, 'halt');
   }
-  if (start.exclusive?.hasMonitor && context.now >= nextProbeAt(context, start.package, programState, start.program))
-    runProgramCommand(context, programState, start, 'look');
+  if (run.exclusive?.hasMonitor && context.now >= nextProbeAt(context, run.package, programState, run.program))
+    runProgramCommand(context, programState, run, 'look');
 }
 
 /**
@@ -173,11 +171,11 @@ export function reportProgramsNotStopped(
     ({ id }) => id === leftover.program && programState.strays?.[id],
   );
   if (stray) return raiseStrayProgramAlarm(context, name, stray);
-  const start = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
-  if (start) logProgramState(context, start, 'unclean', 'failed', leftover.text);
+  const run = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
+  if (run) logProgramState(context, run, 'unclean', 'failed', leftover.text);
   const self = env.self.name;
   const owner = servingPermission.document?.placements[name]?.node ?? self;
-  const mayUnmount = owner === self || !(start?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
+  const mayUnmount = owner === self || !(run?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
   const { program, text: error, isVisible = false } = leftover;
   const facts = { package: name, program, owner, error, isVisible };
   raiseTakeoverAlarm(context, `unclean ${name}`, mayUnmount ? 'unclean' : 'stale-storage', facts);

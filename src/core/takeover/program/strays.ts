@@ -43,17 +43,20 @@ function isStorageProgram({ kind, commands, ocf, mountPoint }: PackageProgram): 
 }
 
 /** Returns the other node that may be running the package, or null if there is none. */
-function activeNode({ env, servingPermission: { document } }: TakeoverContext, name: string): string | null {
-  const { node = null, isLetGo } = document?.placements[name] ?? {};
+function activeNode(
+  { env, servingPermission: { document: clusterState } }: TakeoverContext,
+  name: string,
+): string | null {
+  const { node = null, isLetGo } = clusterState?.placements[name] ?? {};
   if (node === null || node === env.self.name || isLetGo) return null;
-  return document!.fences?.[node]?.cut === undefined ? node : null;
+  return clusterState!.fences?.[node]?.cut === undefined ? node : null;
 }
 
 /** Returns why an administrator may have started the program on purpose, or null. */
-function operatorReason({ orders }: ClusterState, name: string): string | null {
-  if (orders.kept !== undefined) return 'the cluster is in maintenance mode';
-  if (orders.locks?.[`package ${name}`] !== undefined) return `${name} is locked`;
-  return orders.clusterHalted || orders.packages[name]?.halted ? `${name} was stopped by an operator` : null;
+function operatorReason({ orders: overrides }: ClusterState, name: string): string | null {
+  if (overrides.kept !== undefined) return 'the cluster is in maintenance mode';
+  if (overrides.locks?.[`package ${name}`] !== undefined) return `${name} is locked`;
+  return overrides.clusterHalted || overrides.packages[name]?.halted ? `${name} was stopped by an operator` : null;
 }
 
 /**
@@ -68,8 +71,8 @@ export function stopStrayProgramInstances(
   if (programState.unseen.length === 0 && programState.strays === undefined) return;
   const programs = programsOfPackage(context.env.cluster, name);
   updateStrays(context, name, programState, programs);
-  const { document } = context.servingPermission;
-  if (document === null || operatorReason(document, name) !== null) return;
+  const { document: clusterState } = context.servingPermission;
+  if (clusterState === null || operatorReason(clusterState, name) !== null) return;
   if (programState.runs.some(isRunInProgress)) return;
   // Before stopping the program, wait until it is known whether the shared storage is mounted on this node too, because
   // an orderly stop would flush data to it.
@@ -142,13 +145,13 @@ function logStray(context: TakeoverContext, name: string, program: PackageProgra
 
 /** Raises the alarm about a running instance of the program that baton did not start. */
 export function raiseStrayProgramAlarm(context: TakeoverContext, name: string, program: PackageProgram): void {
-  const { document } = context.servingPermission;
+  const { document: clusterState } = context.servingPermission;
   raiseTakeoverAlarm(context, `unclean ${name}`, isStorageProgram(program) ? 'stale-storage' : 'unclean', {
     package: name,
     program: program.id,
     programName: program.name,
     active: activeNode(context, name),
-    keptBecause: (document && operatorReason(document, name)) ?? null,
+    keptBecause: (clusterState && operatorReason(clusterState, name)) ?? null,
     isUnit: program.kind === 'systemd',
     isVisible: true,
   });

@@ -41,12 +41,12 @@ export function netAwaitedByRoute({ env, peers }: TakeoverContext, run: TrackedP
 export function commandOfWaitingRoute(
   context: TakeoverContext,
   { route, commands }: PackageProgram,
-  start: TrackedProgramRun,
+  run: TrackedProgramRun,
   does: TrackedProgramRun['does'],
 ): CommandLine | undefined {
   if (route === undefined) return undefined;
-  const isWaiting = netAwaitedByRoute(context, start) !== undefined;
-  if (does === 'monitor' && (isWaiting || start.degraded?.monitor !== undefined)) return commands.start;
+  const isWaiting = netAwaitedByRoute(context, run) !== undefined;
+  if (does === 'monitor' && (isWaiting || run.degraded?.monitor !== undefined)) return commands.start;
   if (does === 'start' && isWaiting) return [...commands.start.slice(0, -1), `(${commands.start.at(-1)!}) || true`];
   return undefined;
 }

@@ -45,12 +45,12 @@ export function recordDrainResult(
 /** Returns the results of the drains that belong to the current placements, by package. */
 export function lastDrainStatuses(
   { drainResults = {} }: TakeoverState,
-  document: ClusterState | null,
+  clusterState: ClusterState | null,
   now: Ms,
 ): Record<string, PackageStatus['lastDrain']> {
   const found: Record<string, PackageStatus['lastDrain']> = {};
   for (const [name, { epoch, node, outcome, at }] of Object.entries(drainResults)) {
-    const placement = document?.placements[name];
+    const placement = clusterState?.placements[name];
     if (placement !== undefined && compareVersions(placement.epoch, epoch) === 0)
       found[name] = { node, ...outcome, agoMs: Math.round(now - at) };
   }

@@ -98,13 +98,13 @@ export function handleDrainHookExited(
 export function drainStatuses(
   { self }: NodeEnvironment,
   relays: RelayState | undefined,
-  document: ClusterState | null,
+  clusterState: ClusterState | null,
   now: Ms,
 ): Record<string, PackageStatus['drain']> {
   const found: Record<string, PackageStatus['drain']> = {};
   const remaining = (endsAt: Ms): Ms => Math.max(0, Math.round(endsAt - now));
   for (const [name, { epoch, endsAt, ...progress }] of Object.entries(relays?.drains ?? {})) {
-    const placement = document?.placements[name];
+    const placement = clusterState?.placements[name];
     if (hasMoveInProgress(placement) && compareVersions(placement.epoch, epoch) === 0)
       found[name] = { node: placement.giver.node, ...progress, remainingMs: remaining(endsAt) };
   }

@@ -70,8 +70,8 @@ function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): v
 /** Advances the relays, and marks the packages whose addresses are on this node without being held by its gate. */
 export function advanceRelays(context: TakeoverContext): void {
   const { env, state, servingPermission } = context;
-  const { document } = servingPermission;
-  const moves = document?.digest === env.cluster.digest ? relayedMoves(document) : [];
+  const { document: clusterState } = servingPermission;
+  const moves = clusterState?.digest === env.cluster.digest ? relayedMoves(clusterState) : [];
   if (moves.length === 0 && state.relays === undefined) return;
   const relays = (state.relays ??= initialRelayState());
   endIncomingRelays(context, relays);

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/input.js';
-import { PACKAGE_OWNER_PLACEHOLDER as HOLDER } from '../fault-kinds.js';
+import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';
@@ -45,7 +45,7 @@ function generateCluster(random: Random, network: NetworkKind, cause: CauseKind)
 
 function generateFaults(random: Random, generated: GeneratedCluster, network: NetworkKind, cause: CauseKind): string[] {
   const { nodes, addresses } = generated;
-  const affected = chance(random, 0.6) ? nodes : [HOLDER];
+  const affected = chance(random, 0.6) ? nodes : [PACKAGE_OWNER_PLACEHOLDER];
   if (cause === 'firewall') return affected.map((node) => `block-service ${node}`);
   if (cause === 'service') return affected.map((node) => `service-off ${node} web`);
   if (cause === 'probes') return [`block-checks ${pick(random, nodes.slice(1))}`];
@@ -59,7 +59,7 @@ function generateFaults(random: Random, generated: GeneratedCluster, network: Ne
 
 /** Generates a move or a node's failure. A stale neighbor entry or route does harm only after one of them. */
 export function generateChange(random: Random, { nodes }: GeneratedCluster, at: Ms, isMild: boolean): Injection {
-  const node = chance(random, 0.6) ? HOLDER : pick(random, nodes);
+  const node = chance(random, 0.6) ? PACKAGE_OWNER_PLACEHOLDER : pick(random, nodes);
   if (isMild || chance(random, 0.4)) {
     const request = { ask: 'package-move', package: 'web', to: pick(random, nodes.slice(1)) } as const;
     return { at, do: 'ask', node: pick(random, nodes), request };

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/input.js';
-import { PACKAGE_OWNER_PLACEHOLDER as HOLDER } from '../fault-kinds.js';
+import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';
@@ -57,7 +57,9 @@ function generateFaults(random: Random, { nodes, addresses }: GeneratedCluster, 
       'health-url': `deny-health-url ${node}`,
       ban: `ban-client ${node} guest`,
     })[cause];
-  return pick(random, [nodes, nodes, [HOLDER], [HOLDER], nodes.slice(1)]).map(faultOn);
+  return pick(random, [nodes, nodes, [PACKAGE_OWNER_PLACEHOLDER], [PACKAGE_OWNER_PLACEHOLDER], nodes.slice(1)]).map(
+    faultOn,
+  );
 }
 
 function servicePorts(random: Random): GeneratedClusterAndSchedule {

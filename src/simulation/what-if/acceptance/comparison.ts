@@ -50,8 +50,8 @@ const TRADE_OFF_TIMEOUTS = 3;
 
 export async function compareAudits(now: SampledAudit, before: SampledAudit): Promise<AuditComparison> {
   const twins = new Twins(now, before);
-  const isNewlySplit = (trial: AuditCaseResult): boolean =>
-    splitPackagesIn(now, trial).some((name) => !twins.counterpartsOf(trial, name).some(causesSplitBrain));
+  const isNewlySplit = (caseResult: AuditCaseResult): boolean =>
+    splitPackagesIn(now, caseResult).some((name) => !twins.counterpartsOf(caseResult, name).some(causesSplitBrain));
   return {
     ...(await compareDowntimes(now, before, twins)),
     newSplitBrains: casesOf(now).filter(isNewlySplit).map(faultLine),
@@ -75,7 +75,7 @@ type DowntimeChanges = Pick<AuditComparison, 'worse' | 'better' | 'tradeOffs' | 
 
 /** A fault whose first run differs from that of the earlier fault with which it is compared. */
 interface Difference {
-  trial: AuditCaseResult;
+  caseResult: AuditCaseResult;
   former: AuditCaseResult;
   subject: string;
   formerSubject: string;
@@ -87,36 +87,36 @@ function findDifferences(
 ): { differences: Difference[] } & Pick<AuditComparison, 'uncompared'> {
   const differences: Difference[] = [];
   const uncompared: AuditComparison['uncompared'] = [];
-  for (const trial of casesOf(now))
-    for (const subject of subjectsOf(trial).filter((it) => twins.isCompared(it))) {
+  for (const caseResult of casesOf(now))
+    for (const subject of subjectsOf(caseResult).filter((it) => twins.isCompared(it))) {
       const formerSubject = twins.formerName('package', subject);
-      const counterparts = twins.counterpartsOf(trial, subject);
-      const afterMs = downtimeIn(trial, subject);
+      const counterparts = twins.counterpartsOf(caseResult, subject);
+      const afterMs = downtimeIn(caseResult, subject);
       const beforeMs = Math.max(0, ...counterparts.map((it) => downtimeIn(it, formerSubject)));
       const former = counterparts.find((it) => downtimeIn(it, formerSubject) === beforeMs);
       // A fault is no improvement merely because another of its kind was worse.
       const hasChanged =
         afterMs > beforeMs + RESOLUTION_MS || (counterparts.length === 1 && beforeMs > afterMs + RESOLUTION_MS);
       if (!hasChanged) continue;
-      if (former !== undefined) differences.push({ trial, former, subject, formerSubject });
-      else uncompared.push({ fault: faultLine(trial), subject, afterMs: finiteMedian([afterMs]) });
+      if (former !== undefined) differences.push({ caseResult, former, subject, formerSubject });
+      else uncompared.push({ fault: faultLine(caseResult), subject, afterMs: finiteMedian([afterMs]) });
     }
   return { differences, uncompared };
 }
 
 async function compareDowntimes(now: SampledAudit, before: SampledAudit, twins: Twins): Promise<DowntimeChanges> {
   const { differences, uncompared } = findDifferences(now, twins);
-  await now.samples.repeat(differences.map(({ trial }) => trial));
+  await now.samples.repeat(differences.map(({ caseResult }) => caseResult));
   await before.samples.repeat(differences.map(({ former }) => former));
   const changes: DowntimeChanges = { worse: [], better: [], tradeOffs: [], uncompared };
   const allowanceMs = TRADE_OFF_TIMEOUTS * before.situation.cluster.timing.nodeTimeoutMs;
-  for (const { trial, former, subject, formerSubject } of differences) {
-    const [is, was] = [now.samples.downtimes(trial, subject), before.samples.downtimes(former, formerSubject)];
-    const change = { fault: faultLine(trial), subject, beforeMs: finiteMedian(was), afterMs: finiteMedian(is) };
+  for (const { caseResult, former, subject, formerSubject } of differences) {
+    const [is, was] = [now.samples.downtimes(caseResult, subject), before.samples.downtimes(former, formerSubject)];
+    const change = { fault: faultLine(caseResult), subject, beforeMs: finiteMedian(was), afterMs: finiteMedian(is) };
     if (exceedsByMoreThanChance(was, is)) changes.better.push(change);
     if (!exceedsByMoreThanChance(is, was)) continue;
     const endsSplitBrain =
-      before.samples.runs(former).some(causesSplitBrain) && !now.samples.runs(trial).some(causesSplitBrain);
+      before.samples.runs(former).some(causesSplitBrain) && !now.samples.runs(caseResult).some(causesSplitBrain);
     const isAffordable = !is.includes(Infinity) && median(is) - median(was) <= allowanceMs;
     if (endsSplitBrain && isAffordable) changes.tradeOffs.push(change);
     else changes.worse.push(change);
@@ -156,8 +156,8 @@ const FINDING_NAMES: Record<AuditFinding['kind'], NameKind | null> = {
 
 /** Returns the former names as each package sees them that the finding takes down or splits. */
 function viewsOf(now: CompleteAudit, twins: Twins, { faults, subjects }: AuditFinding): FormerName[] {
-  const revealing = now.report.singles.filter((trial) => faults.includes(trial.faults.join(', ')));
-  const harmed = [...subjects, ...revealing.flatMap((trial) => splitPackagesIn(now, trial))];
+  const revealing = now.report.singles.filter((caseResult) => faults.includes(caseResult.faults.join(', ')));
+  const harmed = [...subjects, ...revealing.flatMap((caseResult) => splitPackagesIn(now, caseResult))];
   return harmed.length === 0 ? [twins.formerName] : harmed.map((subject) => twins.formerNamesFor(subject));
 }
 
@@ -190,7 +190,7 @@ function comparePackages(
   const former = (name: string): string => formerName('package', name);
   const [runs, ran] = [holdersIn(now.report.singles), holdersIn(before.report.singles)];
   const isWatched = ({ report }: CompleteAudit, name: string): boolean =>
-    report.singles.some((trial) => isServiceFault(trial) && trial.parts[0]!.name === name);
+    report.singles.some((caseResult) => isServiceFault(caseResult) && caseResult.parts[0]!.name === name);
   const isNewlyUnjudged = (name: string): boolean =>
     former(name) in ran
       ? !(name in runs)

@@ -17,30 +17,30 @@ export class FaultSamples {
     this.#simulate = simulate;
   }
 
-  async repeat(trials: readonly AuditCaseResult[]): Promise<void> {
-    const fresh = [...new Set(trials)].filter((trial) => !this.#repeats.has(trial));
+  async repeat(caseResults: readonly AuditCaseResult[]): Promise<void> {
+    const fresh = [...new Set(caseResults)].filter((caseResult) => !this.#repeats.has(caseResult));
     const seeds = Array.from({ length: RUNS - 1 }, (_, i) => i + 2);
     const cases = fresh.flatMap(({ parts, faults }) => seeds.map((seed) => ({ parts, faults, seed })));
     const results = await this.#simulate(this.#situation, cases);
-    for (const trial of fresh) this.#repeats.set(trial, results.splice(0, seeds.length));
+    for (const caseResult of fresh) this.#repeats.set(caseResult, results.splice(0, seeds.length));
   }
 
-  runs(trial: AuditCaseResult): AuditCaseResult[] {
-    return [trial, ...(this.#repeats.get(trial) ?? [])];
+  runs(caseResult: AuditCaseResult): AuditCaseResult[] {
+    return [caseResult, ...(this.#repeats.get(caseResult) ?? [])];
   }
 
   /** Returns the downtime of the package or address in each run of the fault, from the shortest to the longest. */
-  downtimes(trial: AuditCaseResult, subject: string): Ms[] {
-    return this.runs(trial)
+  downtimes(caseResult: AuditCaseResult, subject: string): Ms[] {
+    return this.runs(caseResult)
       .map((run) => downtimeIn(run, subject))
       .sort((a, b) => (a === b ? 0 : a - b));
   }
 }
 
 /** Returns Infinity if the package or address stays down until the fault is repaired. */
-export function downtimeIn(trial: AuditCaseResult, subject: string): Ms {
-  if (servicesLostIn(trial).includes(subject)) return Infinity;
-  return trial.effects.find((effect) => effect.subject === subject)?.downtimeMs ?? 0;
+export function downtimeIn(caseResult: AuditCaseResult, subject: string): Ms {
+  if (servicesLostIn(caseResult).includes(subject)) return Infinity;
+  return caseResult.effects.find((effect) => effect.subject === subject)?.downtimeMs ?? 0;
 }
 
 /** Returns the packages or addresses that were served before the fault. */

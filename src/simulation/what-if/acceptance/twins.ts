@@ -17,7 +17,9 @@ export class Twins {
 
   constructor(now: CompleteAudit, before: CompleteAudit) {
     this.formerName = findFormerNames(now.situation, before.situation);
-    this.#earlier = new Map(casesOf(before).map((trial) => [identityOf(trial, (_, name) => name), trial]));
+    this.#earlier = new Map(
+      casesOf(before).map((caseResult) => [identityOf(caseResult, (_, name) => name), caseResult]),
+    );
     const formerHolders = holdersIn(before.report.singles);
     for (const [subject, node] of Object.entries(holdersIn(now.report.singles))) {
       const former = formerHolders[this.formerName('package', subject)];
@@ -36,18 +38,18 @@ export class Twins {
   }
 
   /** Returns the fault's twin or, if it has none, all earlier faults of its kind. */
-  counterpartsOf(trial: AuditCaseResult, subject: string): AuditCaseResult[] {
-    const twin = this.#earlier.get(identityOf(trial, this.formerNamesFor(subject)));
+  counterpartsOf(caseResult: AuditCaseResult, subject: string): AuditCaseResult[] {
+    const twin = this.#earlier.get(identityOf(caseResult, this.formerNamesFor(subject)));
     if (twin !== undefined) return [twin];
-    const kind = kindOf(trial);
+    const kind = kindOf(caseResult);
     return [...this.#earlier.values()].filter((former) => kindOf(former) === kind);
   }
 }
 
 /** Identifies how components fail, whichever they are. All ways in which a service fails are one kind. */
-function kindOf(trial: AuditCaseResult): string {
-  if (isServiceFault(trial) && trial.parts.length === 1) return 'service';
-  return identityOf(trial, () => '');
+function kindOf(caseResult: AuditCaseResult): string {
+  if (isServiceFault(caseResult) && caseResult.parts.length === 1) return 'service';
+  return identityOf(caseResult, () => '');
 }
 
 /** Identifies the faults of a case. The failure of a service is the same on whichever node it runs, and whichever checks notice it. */

@@ -77,7 +77,7 @@ export async function runJudgedAudit(
 
 function findingFailures({ singles }: AuditResult, findings: readonly AuditFinding[], prefix = ''): Failure[] {
   return findings.flatMap(({ text, faults }): Failure[] => {
-    const revealing = singles.filter((trial) => faults.includes(trial.faults.join(', '))).map(faultLine);
+    const revealing = singles.filter((caseResult) => faults.includes(caseResult.faults.join(', '))).map(faultLine);
     return (revealing.length > 0 ? [...new Set(revealing)] : [null]).map((fault) => ({ fault, text: prefix + text }));
   });
 }
@@ -108,20 +108,22 @@ async function limitFailures(
   limitMs: Ms,
   isCompared: boolean,
 ): Promise<Failure[]> {
-  const judged = [...report.singles, ...pairs].flatMap((trial) =>
-    subjectsOf(trial)
-      .filter((subject) => downtimeIn(trial, subject) < Infinity || (!isCompared && trial.parts.length === 1))
-      .map((subject) => ({ trial, subject })),
+  const judged = [...report.singles, ...pairs].flatMap((caseResult) =>
+    subjectsOf(caseResult)
+      .filter((subject) => downtimeIn(caseResult, subject) < Infinity || (!isCompared && caseResult.parts.length === 1))
+      .map((subject) => ({ trial: caseResult, subject })),
   );
   // A check can notice a dead service at once, or only after its whole interval.
-  const isInDoubt = (trial: AuditCaseResult, ms: Ms): boolean =>
-    ms <= limitMs && (isServiceFault(trial) || 2 * ms > limitMs);
+  const isInDoubt = (caseResult: AuditCaseResult, ms: Ms): boolean =>
+    ms <= limitMs && (isServiceFault(caseResult) || 2 * ms > limitMs);
   await samples.repeat(
-    judged.flatMap(({ trial, subject }) => (isInDoubt(trial, downtimeIn(trial, subject)) ? trial : [])),
+    judged.flatMap(({ trial: caseResult, subject }) =>
+      isInDoubt(caseResult, downtimeIn(caseResult, subject)) ? caseResult : [],
+    ),
   );
-  return judged.flatMap(({ trial, subject }): Failure[] => {
-    const longestMs = samples.downtimes(trial, subject).at(-1)!;
+  return judged.flatMap(({ trial: caseResult, subject }): Failure[] => {
+    const longestMs = samples.downtimes(caseResult, subject).at(-1)!;
     const text = `${subject} is down ${describeDowntime(longestMs)}, which exceeds the limit of ${formatConfigDuration(limitMs)}.`;
-    return longestMs > limitMs ? [{ fault: faultLine(trial), text }] : [];
+    return longestMs > limitMs ? [{ fault: faultLine(caseResult), text }] : [];
   });
 }

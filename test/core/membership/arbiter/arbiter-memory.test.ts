@@ -17,9 +17,9 @@ interface Changes {
 
 const STAMP = { created: '7', modified: '10' };
 
-function shown({ storageId = 'aa', term = 4, beat = 9, revision = 2, stamp = STAMP }: Changes = {}): Shown {
-  const document = { version: { term: 3, revision } } as Shown['record']['document'];
-  return { outcome: 'done', stamp, record: { storageId, term, beat, votedFor: null, document } };
+function shown({ storageId = 'aa', term = 4, beat = 9, revision = 2, stamp: token = STAMP }: Changes = {}): Shown {
+  const clusterState = { version: { term: 3, revision } } as Shown['record']['document'];
+  return { outcome: 'done', stamp: token, record: { storageId, term, beat, votedFor: null, document: clusterState } };
 }
 
 describe('A6: an arbiter whose data has been rolled back', () => {

@@ -107,13 +107,13 @@ test.each([
 ] as const)(
   'when the coordinator stops updating the arbiter, a node waits before starting an election: one that %s',
   (_, reach, term, silentMs) => {
-    const document = makeClusterState(makeVersion(1, 1), {}, ['alpha', 'beta', '@arbiter']);
+    const clusterState = makeClusterState(makeVersion(1, 1), {}, ['alpha', 'beta', '@arbiter']);
     const arbiterOf = (sinceMs: number): boolean => {
       const bench = new MembershipBench({
         mode: 'a2',
-        record: { term, votedFor: term === 1 ? voter('alpha') : null, document },
+        record: { term, votedFor: term === 1 ? voter('alpha') : null, document: clusterState },
       });
-      const record = { storageId: 'f'.repeat(32), term, votedFor: null, document, beat: 1 };
+      const record = { storageId: 'f'.repeat(32), term, votedFor: null, document: clusterState, beat: 1 };
       const seen = { record, stamp: { created: '1', modified: '1' }, since: 1000 };
       Object.assign(bench.state.arbiter!, { reach, seen, answeredAt: 1000 + sinceMs });
       return wouldArbiterGrantVote({ env: bench.env, state: bench.state, now: 1000 + sinceMs });

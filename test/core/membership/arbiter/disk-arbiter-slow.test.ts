@@ -245,9 +245,9 @@ describe('A7: evaluating the blocks read from the disk', () => {
     version: { term: 2, revision: 4 },
     ...part,
   });
-  const document = { version: { term: 2, revision: 4 } } as ClusterState;
+  const clusterState = { version: { term: 2, revision: 4 } } as ClusterState;
   const judged = (others: ArbiterDiskReadResult['blocks'], own: ArbiterDiskBlock | null = block()): string =>
-    checkDiskWriteForConflicts('alpha', { block: block(), document }, { alpha: own, ...others }).is;
+    checkDiskWriteForConflicts('alpha', { block: block(), document: clusterState }, { alpha: own, ...others }).is;
 
   it.each([
     ['no other block', {}, 'won'],
@@ -271,8 +271,15 @@ describe('A7: evaluating the blocks read from the disk', () => {
 
 describe('damaged blocks on the arbiter disk', () => {
   const STORAGE = 'f'.repeat(32);
-  const document = makeClusterState(makeVersion(0, 0), {}, ['alpha', 'beta', '@arbiter']);
-  const block: ArbiterDiskBlock = { term: 0, role: 'none', beat: 0, run: RUN, writes: 1, version: document.version };
+  const clusterState = makeClusterState(makeVersion(0, 0), {}, ['alpha', 'beta', '@arbiter']);
+  const block: ArbiterDiskBlock = {
+    term: 0,
+    role: 'none',
+    beat: 0,
+    run: RUN,
+    writes: 1,
+    version: clusterState.version,
+  };
 
   /** Returns the requests that alpha sends to the disk after it has read these blocks. */
   function asksAfter(blocks: ArbiterDiskReadResult['blocks'], voters = ['alpha', 'beta', '@arbiter']): string[] {
@@ -283,7 +290,7 @@ describe('damaged blocks on the arbiter disk', () => {
     bench.wakeUntil(bench.now + 5);
     while (bench.asked.at(-1)?.request.ask !== 'look') bench.wakeUntil(bench.now + 100);
     const isBlank = Object.values(blocks).every((one) => one === null);
-    bench.answerArbiter({ outcome: 'blocks', storageId: STORAGE, blocks, document: isBlank ? null : document });
+    bench.answerArbiter({ outcome: 'blocks', storageId: STORAGE, blocks, document: isBlank ? null : clusterState });
     const before = bench.asked.length;
     bench.wakeUntil(bench.now + 100);
     return bench.asked.slice(before - 1).map(({ request }) => request.ask);

@@ -158,8 +158,8 @@ describe('forced start', () => {
     const bench = new MembershipBench({ record: { term: 4, document: placed } });
     bench.setTime(5000).receiveHeader('beta', { term: 6, version: makeVersion(3, 1) });
     bench.health.peers['gamma'] = { health: 'lost', since: 0, heardAt: 0, incarnation: 'x' };
-    const document = { ...placed, voters: { next: ['alpha', 'gamma', 'delta'].map(voter) } };
-    Object.assign(bench.state, { record: { ...bench.state.record, document } });
+    const clusterState = { ...placed, voters: { next: ['alpha', 'gamma', 'delta'].map(voter) } };
+    Object.assign(bench.state, { record: { ...bench.state.record, document: clusterState } });
     expect(force(bench)).toBeNull();
     expect(bench.state.record).toMatchObject({
       term: 96_000,

@@ -18,8 +18,8 @@ function forcedVersion(name: string, unixMs: number, known = makeVersion(3, 9)):
 
 /** Returns a node that is the only voter, as two forces of version 0.6.0 left it. */
 function forcedAlone(revision = 5): MembershipBench {
-  const document = makeClusterState(makeVersion(1001, revision), {}, ['alpha']);
-  return new MembershipBench({ record: { term: 1001, votedFor: voter('alpha'), document } });
+  const clusterState = makeClusterState(makeVersion(1001, revision), {}, ['alpha']);
+  return new MembershipBench({ record: { term: 1001, votedFor: voter('alpha'), document: clusterState } });
 }
 
 const alarms = ({ state }: MembershipBench): string[] => Object.keys(state.alarms);

@@ -137,12 +137,12 @@ describe('when a node is fenced', () => {
    * Returns a node that gamma elected just after it started. The package web is on beta, from which no heartbeat has
    * arrived.
    */
-  const started = (document: Partial<ClusterState>, mode?: 's2'): MembershipBench => {
+  const started = (clusterState: Partial<ClusterState>, mode?: 's2'): MembershipBench => {
     const one = new MembershipBench({
       ...(mode && { mode }),
       record: {
         term: 1,
-        document: { ...makeClusterState(makeVersion(1, 2), webPlacedOn('beta', makeVersion(1, 2))), ...document },
+        document: { ...makeClusterState(makeVersion(1, 2), webPlacedOn('beta', makeVersion(1, 2))), ...clusterState },
       },
       change: (cluster) => ({ ...cluster, fence: 'none', fenceAgents: [FIRST_AGENT] }),
     });
@@ -406,12 +406,12 @@ describe('packages released by fencing', () => {
   });
 
   test('C6c: a new coordinator cancels the fencing that its predecessor had scheduled against it', () => {
-    const document = {
+    const clusterState = {
       ...makeClusterState(makeVersion(1, 2), webPlacedOn('beta', makeVersion(1, 2))),
       fences: { alpha: { state: 'due' as const } },
     };
     const one = new MembershipBench({
-      record: { term: 1, document },
+      record: { term: 1, document: clusterState },
       change: (cluster) => ({ ...cluster, fenceAgents: [FIRST_AGENT] }),
     });
     one.wakeUntil(2300);
@@ -498,12 +498,12 @@ describe('fencing across a change of coordinator', () => {
   });
 
   test("a new coordinator restarts pending fencing, even if the node's packages have already moved", () => {
-    const document = {
+    const clusterState = {
       ...makeClusterState(makeVersion(1, 3), webPlacedOn('alpha', makeVersion(1, 3))),
       fences: { beta: { state: 'due' as const } },
     };
     const one = MembershipBench.coordinator({
-      record: { term: 0, document },
+      record: { term: 0, document: clusterState },
       change: (cluster) => ({ ...cluster, fenceAgents: [FIRST_AGENT] }),
     });
     one.health.peers['beta'] = { health: 'lost', since: 0, heardAt: 0, incarnation: 'beta-1' };

@@ -57,12 +57,12 @@ export function coordinatorIn(situation: Situation): MembershipContext {
       version: isBehind ? SOURCE_EPOCH : EPOCH,
     });
   }
-  const document = {
+  const clusterState = {
     ...structuredClone(state.record.document!),
     placements: placement === null ? {} : { web: placement },
   };
-  if (situation.isInMaintenance) document.orders.kept = { phase: 'on', nodes: ['beta'] };
-  Object.assign(state.record, { document });
+  if (situation.isInMaintenance) clusterState.orders.kept = { phase: 'on', nodes: ['beta'] };
+  Object.assign(state.record, { document: clusterState });
   if (betaFenced)
     state.fencing.nodes['beta'] = {
       does: 'fence',

@@ -74,29 +74,33 @@ describe('placement reasons', () => {
   it('the cluster state never exceeds its size limit, and the newest placement reasons are kept', () => {
     const names = Array.from({ length: 60 }, (_, i) => `p${i}`);
     const room = clusterStateBytesMax(clusterOf(names));
-    let document = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
+    let clusterState = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
     for (const name of names) {
-      document = moved(document, { [name]: 'beta' }, { cause: 'not-started', text: `${name} ${'x'.repeat(500)}` });
-      expect(JSON.stringify(document).length).toBeLessThanOrEqual(room);
-      expect(placementReasons(document, name)).toHaveLength(1);
+      clusterState = moved(
+        clusterState,
+        { [name]: 'beta' },
+        { cause: 'not-started', text: `${name} ${'x'.repeat(500)}` },
+      );
+      expect(JSON.stringify(clusterState).length).toBeLessThanOrEqual(room);
+      expect(placementReasons(clusterState, name)).toHaveLength(1);
     }
   });
 
   it.each(['probe-failed', 'moved-back'])('packages that stop for the cause %s keep it when room is short', (cause) => {
     const names = Array.from({ length: 60 }, (_, i) => `p${i}`);
-    let document = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
+    let clusterState = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
     for (const name of names)
-      document = moved(document, { [name]: 'alpha' }, { cause, text: `${name} ${'x'.repeat(500)}` }, 'halt');
-    document = moved(document, { p0: 'beta' }, LOST);
-    expect(JSON.stringify(document).length).toBeLessThanOrEqual(clusterStateBytesMax(clusterOf(names)));
-    expect(placementReasons(document, 'p0')).toEqual([{ ...LOST, from: 'alpha' }]);
-    for (const name of names.slice(1)) expect(placementReasons(document, name)).toMatchObject([{ cause }]);
+      clusterState = moved(clusterState, { [name]: 'alpha' }, { cause, text: `${name} ${'x'.repeat(500)}` }, 'halt');
+    clusterState = moved(clusterState, { p0: 'beta' }, LOST);
+    expect(JSON.stringify(clusterState).length).toBeLessThanOrEqual(clusterStateBytesMax(clusterOf(names)));
+    expect(placementReasons(clusterState, 'p0')).toEqual([{ ...LOST, from: 'alpha' }]);
+    for (const name of names.slice(1)) expect(placementReasons(clusterState, name)).toMatchObject([{ cause }]);
   });
 
   it('a malformed placement reason is ignored without affecting the placement, and a cluster state without reasons is still readable', () => {
-    const document = moved(documentWith({ web: 'alpha', mail: 'alpha' }), { web: 'beta' }, LOST);
-    expect(parseClusterState(JSON.parse(JSON.stringify(document)))).toEqual(document);
-    const damaged = { ...document, reasons: { 0: 'lost' } };
+    const clusterState = moved(documentWith({ web: 'alpha', mail: 'alpha' }), { web: 'beta' }, LOST);
+    expect(parseClusterState(JSON.parse(JSON.stringify(clusterState)))).toEqual(clusterState);
+    const damaged = { ...clusterState, reasons: { 0: 'lost' } };
     expect(placementReasons(parseClusterState(damaged)!, 'web')).toEqual([]);
     expect(parseClusterState(damaged)!.placements['web']).toMatchObject({ node: 'beta', state: 'run' });
     const older = documentWith({ web: 'alpha' });

@@ -44,8 +44,8 @@ function wanted({
   seenAt = 1000,
 }: Case): string | null {
   const initial = makeClusterState(makeVersion(1, 1), {}, present);
-  const document: ClusterState = { ...initial, orders: { ...initial.orders, removedNodes: removed } };
-  const bench = new MembershipBench({ mode, record: { term: 1, document } });
+  const clusterState: ClusterState = { ...initial, orders: { ...initial.orders, removedNodes: removed } };
+  const bench = new MembershipBench({ mode, record: { term: 1, document: clusterState } });
   const { state, env, now } = bench;
   if (state.arbiter) Object.assign(state.arbiter, { storageId: arbiter, answeredAt: seenAt });
   for (const name of left)
@@ -306,9 +306,9 @@ describe('V2, V3: timing and steps of a voter change', () => {
   });
 
   test('Q1, V3: a joint state must be committed by both the old and the new majority before the new voters decide alone', () => {
-    const document = makeClusterState(makeVersion(1, 5), {}, ['alpha', 'beta', 'gamma']);
-    document.voters.previous = ['alpha', 'delta', 'gamma'].map(voter);
-    const bench = new MembershipBench({ mode: 'n4', record: { term: 1, document } });
+    const clusterState = makeClusterState(makeVersion(1, 5), {}, ['alpha', 'beta', 'gamma']);
+    clusterState.voters.previous = ['alpha', 'delta', 'gamma'].map(voter);
+    const bench = new MembershipBench({ mode: 'n4', record: { term: 1, document: clusterState } });
     bench.wakeUntil(1600);
     bench.receiveVoteReply('beta', { pre: true, term: 1 });
     expect(bench.role).toBe('pre-candidate');
@@ -401,11 +401,11 @@ describe('switching from quorum: none to voters', () => {
     bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
     const order = { dryRun: false, unixMs: undefined };
     expect(member.forceStartCluster(bench.env, bench.state, bench.health, bench.now, order, [])).toBeNull();
-    const document = member.storedClusterState(bench.state)!;
-    expect(document).toMatchObject({
+    const clusterState = member.storedClusterState(bench.state)!;
+    expect(clusterState).toMatchObject({
       version: makeVersion(1004, 0),
       voters: { next: [voter('alpha'), voter('beta')] },
     });
-    expect(document.alone).toBeUndefined();
+    expect(clusterState.alone).toBeUndefined();
   });
 });

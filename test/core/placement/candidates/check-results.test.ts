@@ -77,7 +77,7 @@ describe('placement of a package whose health check fails', () => {
       what: 'a failing package stays during the back-off, with an alarm',
       placements: ['web@alpha'],
       nodes: { alpha: fails(), beta: passes(5) },
-      orders: { packages: { web: { failovers: { count: 3, kind: 'service', backOffMs: 4000 } } } },
+      overrides: { packages: { web: { failovers: { count: 3, kind: 'service', backOffMs: 4000 } } } },
       change: [],
       alarm: 'too-many-moves',
     },

@@ -52,7 +52,7 @@ describe('placement by priority', () => {
   const onAlpha = { placements: ['web@alpha'] };
   const onBeta = { placements: ['web@beta'] };
   const worn = { moves: { web: [99_000, 99_100, 99_200] } };
-  const pinned = { orders: { packages: { web: { at: 'beta' } } } };
+  const pinned = { overrides: { packages: { web: { at: 'beta' } } } };
   test.each<[string, SnapshotSetup, string]>([
     ['an equal priority moves nothing', { ...setup([2, 0, 0]), ...onAlpha }, 'alpha settled'],
     ['a lower priority causes a failover', { ...setup([1, 0, 0]), ...onAlpha }, 'beta check-failed'],
@@ -104,7 +104,8 @@ describe('placement by priority', () => {
 
   test('a manual move is refused only if a failover would undo it', () => {
     const snapshot = makeSnapshot({ ...setup([0, 1, 0]), ...onAlpha });
-    const why = (to: string) => whyPrioritiesUndoMove(snapshot, snapshot.document.orders, snapshot.packages[0]!, to);
+    const why = (to: string) =>
+      whyPrioritiesUndoMove(snapshot, snapshot.clusterState.orders, snapshot.packages[0]!, to);
     expect(describeReason(why('beta')!)).toContain(
       'alpha has a higher priority (110) than beta (80), where the weighted health check',
     );

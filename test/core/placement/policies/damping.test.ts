@@ -27,7 +27,7 @@ function after(agoMs: number, failovers: Partial<RecentFailoverSeries> = {}): Sn
   const { count = 4, kind = 'service', backOffMs = 8000 } = failovers;
   return {
     now: NOW,
-    orders: { packages: { web: { failovers: { count, kind, backOffMs } } } },
+    overrides: { packages: { web: { failovers: { count, kind, backOffMs } } } },
     failovers: { web: { count, resets: 0, at: NOW - agoMs } },
     moves: { web: Array.from({ length: count }, () => NOW - agoMs) },
   };
@@ -135,8 +135,8 @@ describe('failover damping', () => {
 describe('the failover back-off', () => {
   function next(setup: SnapshotSetup): RecentFailoverSeries | undefined {
     const seen = makeSnapshot(setup);
-    const { verdicts, change } = decidePlacements(seen, seen.document.orders);
-    return withUpdatedFailoverCounts(seen, seen.document.orders, verdicts, change).packages['web']?.failovers;
+    const { verdicts, change } = decidePlacements(seen, seen.clusterState.orders);
+    return withUpdatedFailoverCounts(seen, seen.clusterState.orders, verdicts, change).packages['web']?.failovers;
   }
 
   test.each<[string, SnapshotSetup, RecentFailoverSeries | undefined]>([

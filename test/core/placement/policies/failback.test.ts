@@ -40,14 +40,14 @@ describe('failback', () => {
       what: 'a package stays on the node that an operator chose',
       packages: automatic,
       placements: ['web@beta'],
-      orders: { packages: { web: { at: 'beta' } } },
+      overrides: { packages: { web: { at: 'beta' } } },
       change: [],
     },
     {
       what: 'a disabled package does not fail back',
       packages: automatic,
       placements: ['web@beta'],
-      orders: off,
+      overrides: off,
       change: [],
     },
     {

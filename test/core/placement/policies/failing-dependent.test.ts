@@ -49,7 +49,7 @@ function firstMove(phases: Phase[], setup: SnapshotSetup = {}): { second: number
     const asked: Record<string, number> = {};
     const lasts = (timer: string, forMs: number): boolean => now >= (asked[timer] ??= earlier[timer] ?? now) + forMs;
     const memory = { ...snapshot.memory, since: earlier };
-    const { verdicts } = decidePlacements({ ...snapshot, memory, lasts }, snapshot.document.orders);
+    const { verdicts } = decidePlacements({ ...snapshot, memory, lasts }, snapshot.clusterState.orders);
     const names = others.filter((name) => verdicts[name]!.cause === 'rallies');
     if (names.length > 0) return { second, names };
     since = asked;
@@ -106,25 +106,25 @@ describe('on a node that an operator chose', () => {
       second: 160,
     },
     { why: 'a slow start without a failure moves nothing', phases: [['starting', 90]], second: undefined },
-  ])('$why', ({ phases, second }) => expect(firstMove(phases, { orders: CHOSEN })?.second).toBe(second));
+  ])('$why', ({ phases, second }) => expect(firstMove(phases, { overrides: CHOSEN })?.second).toBe(second));
 
   test.each<SnapshotSetup & { why: string }>([
     { why: 'another application works', packages: [...pair(), member('web', ['db'])] },
     { why: 'the other node is lost', nodes: { beta: { health: 'lost' } } },
     { why: 'the application is banned from the other node too', failed: { ...BANNED, 'app@beta': Infinity } },
   ])('the group stays if $why', (setup) =>
-    expect(firstMove([['failed', 90]], { ...setup, orders: CHOSEN })).toBeNull(),
+    expect(firstMove([['failed', 90]], { ...setup, overrides: CHOSEN })).toBeNull(),
   );
 
   test('a running database in the middle of a chain does not hold the group', () => {
     const packages = [member('fs'), member('db', ['fs']), member('app', ['db'])];
     const orders = { packages: { fs: { at: 'alpha' } } };
-    expect(firstMove([['failed', 90]], { packages, orders })).toEqual({ second: 60, names: ['fs'] });
+    expect(firstMove([['failed', 90]], { packages, overrides: orders })).toEqual({ second: 60, names: ['fs'] });
   });
 
   test('the choice for one dependency also holds the other until the start timeout', () => {
     const packages = [member('fs'), member('db'), member('app', ['fs', 'db'])];
-    expect(firstMove([['failed', 90]], { packages, orders: CHOSEN })?.second).toBe(60);
+    expect(firstMove([['failed', 90]], { packages, overrides: CHOSEN })?.second).toBe(60);
   });
 });
 
@@ -147,7 +147,7 @@ test.each([
   const changes = placementChangesFor({
     packages,
     placements: ['fs@beta', db],
-    orders: { packages: { ...orders, app: { halted: true } } },
+    overrides: { packages: { ...orders, app: { halted: true } } },
   });
   expect(changes.includes('fs@beta halt')).toBe(expected);
 });

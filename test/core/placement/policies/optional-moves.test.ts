@@ -34,12 +34,12 @@ function decide({ facts, lastedMs = Infinity, previous, ...setup }: Situation) {
   };
   if (previous) {
     const optionalMoves = { count: 1, kind: 'service', backOffMs: previous.backOffMs } as const;
-    snapshot.document.orders.packages = { web: { optionalMoves } };
+    snapshot.clusterState.orders.packages = { web: { optionalMoves } };
     snapshot.memory.optionalMoves = { web: { count: 1, resets: 0, at: NOW - previous.agoMs } };
   }
-  const { orders } = snapshot.document;
-  const { verdicts, change } = decidePlacements(snapshot, orders);
-  return { verdicts, change, orders: withUpdatedFailoverCounts(snapshot, orders, verdicts, change) };
+  const { orders: overrides } = snapshot.clusterState;
+  const { verdicts, change } = decidePlacements(snapshot, overrides);
+  return { verdicts, change, orders: withUpdatedFailoverCounts(snapshot, overrides, verdicts, change) };
 }
 
 const changes = (situation: Situation): string[] => formatPlacementChanges(decide(situation));
@@ -146,8 +146,11 @@ describe('the back-off', () => {
     const backOffsMs: number[] = [];
     for (let move = 1; move <= 8; move++) {
       const backOffMs = backOffsMs.at(-1);
-      const { orders } = decide({ ...situation, ...(backOffMs && { previous: { backOffMs, agoMs: backOffMs } }) });
-      backOffsMs.push(orders.packages['web']!.optionalMoves!.backOffMs);
+      const { orders: overrides } = decide({
+        ...situation,
+        ...(backOffMs && { previous: { backOffMs, agoMs: backOffMs } }),
+      });
+      backOffsMs.push(overrides.packages['web']!.optionalMoves!.backOffMs);
     }
     expect(backOffsMs.map((ms) => ms / 1000)).toEqual([5, 10, 20, 40, 80, 160, 300, 300]);
   });

@@ -19,12 +19,12 @@ describe('standby readiness', () => {
     ['both nodes are healthy', TWO_NODES, 'ok'],
     [
       'the standby is halted',
-      { ...TWO_NODES, orders: { haltedNodes: ['beta'] } },
+      { ...TWO_NODES, overrides: { haltedNodes: ['beta'] } },
       'an operator took beta out of service',
     ],
     [
       'the standby is removed',
-      { ...TWO_NODES, orders: { removedNodes: ['beta'] } },
+      { ...TWO_NODES, overrides: { removedNodes: ['beta'] } },
       'beta was removed from the cluster',
     ],
     ['the standby is offline', { ...TWO_NODES, nodes: { beta: { health: 'lost' } } }, 'beta is offline'],
@@ -40,16 +40,16 @@ describe('standby readiness', () => {
     ],
     [
       'an operator disabled the package',
-      { ...TWO_NODES, orders: { packages: { web: { enabled: false } } } },
+      { ...TWO_NODES, overrides: { packages: { web: { enabled: false } } } },
       'the package is disabled',
     ],
-    ['one of two standbys is halted', { placements: ['web@alpha'], orders: { haltedNodes: ['beta'] } }, 'ok'],
+    ['one of two standbys is halted', { placements: ['web@alpha'], overrides: { haltedNodes: ['beta'] } }, 'ok'],
     [
       'stopAfterMoves is reached',
       {
         ...TWO_NODES,
         packages: [makePackage('web', { nodes: ['alpha', 'beta'], stopAfterMoves: 3 })],
-        orders: { packages: { web: { failovers: { count: 3, kind: 'node', backOffMs: 0 } } } },
+        overrides: { packages: { web: { failovers: { count: 3, kind: 'node', backOffMs: 0 } } } },
       },
       'automatic failover has stopped, because the package has reached its limit of failovers (stopAfterMoves: 3)',
     ],
@@ -75,7 +75,7 @@ describe('standby readiness', () => {
       {
         ...TWO_NODES,
         packages: [makePackage('web', { nodes: ['alpha', 'beta'], failover: 'manual' })],
-        orders: { haltedNodes: ['beta'] },
+        overrides: { haltedNodes: ['beta'] },
       },
       'an operator took beta out of service',
     ],
@@ -99,7 +99,7 @@ describe('standby readiness', () => {
       capacities: { alpha: 20, beta: 10, gamma: 10 },
     };
     expect([placeOf(setup), placeOf(setup, 'mail')]).toEqual(['ok', 'ok']);
-    const halted: SnapshotSetup = { ...setup, orders: { haltedNodes: ['gamma'] } };
+    const halted: SnapshotSetup = { ...setup, overrides: { haltedNodes: ['gamma'] } };
     expect([placeOf(halted), placeOf(halted, 'mail')]).toEqual([
       'ok',
       expect.stringMatching(/^beta has a capacity.*; an operator took gamma out/),
@@ -140,7 +140,7 @@ describe('standby readiness', () => {
     ];
     const setup: SnapshotSetup = { packages, placements: ['store@alpha', 'web@alpha'] };
     expect([placeOf(setup, 'store'), placeOf(setup)]).toEqual(['ok', 'ok']);
-    const halted: SnapshotSetup = { ...setup, orders: { haltedNodes: ['beta'] } };
+    const halted: SnapshotSetup = { ...setup, overrides: { haltedNodes: ['beta'] } };
     expect([placeOf(halted, 'store'), placeOf(halted)]).toEqual([
       'an operator took beta out of service',
       'it depends on store, which would stay down',

@@ -70,7 +70,7 @@ describe('planning an operator request', () => {
     {
       what: 'a move to a node that is out of service is refused',
       request: move('beta'),
-      told: { placements, orders: { haltedNodes: ['beta'] } },
+      told: { placements, overrides: { haltedNodes: ['beta'] } },
       says: 'refused: beta cannot take over web: an operator took beta out of service',
     },
     {
@@ -103,13 +103,13 @@ describe('planning an operator request', () => {
     {
       what: 'a move of a stopped package is refused',
       request: move(),
-      told: { placements: ['web@alpha halt'], orders: halted },
+      told: { placements: ['web@alpha halt'], overrides: halted },
       says: 'refused: web is stopped. To start it, run: baton package start web',
     },
     {
       what: 'a move in a stopped cluster is refused',
       request: move(),
-      told: { placements, orders: { clusterHalted: true } },
+      told: { placements, overrides: { clusterHalted: true } },
       says: 'refused: the cluster is stopped. To start it, run: baton cluster run',
     },
     {
@@ -127,13 +127,13 @@ describe('planning an operator request', () => {
     {
       what: 'a stopped package starts on its previous node',
       request: start(),
-      told: { placements: ['web@beta halt'], orders: halted },
+      told: { placements: ['web@beta halt'], overrides: halted },
       says: 'web starts on beta',
     },
     {
       what: 'a package that was never placed starts on its first node',
       request: start(),
-      told: { orders: { packages: { web: { enabled: false } } } },
+      told: { overrides: { packages: { web: { enabled: false } } } },
       says: 'web starts on alpha',
     },
     {
@@ -265,13 +265,13 @@ describe('planning an operator request', () => {
     {
       what: 'removing an online node that is halted is accepted',
       request: { ask: 'node-remove', node: 'beta' },
-      told: { orders: { haltedNodes: ['beta'] } },
+      told: { overrides: { haltedNodes: ['beta'] } },
       says: 'beta is removed from the cluster: it has no packages to move. You can now stop batond on beta',
     },
     {
       what: 'removing the last online node is refused',
       request: { ask: 'node-remove', node: 'beta' },
-      told: { orders: { haltedNodes: ['beta'], removedNodes: ['alpha'] }, nodes: { gamma: lost } },
+      told: { overrides: { haltedNodes: ['beta'], removedNodes: ['alpha'] }, nodes: { gamma: lost } },
       says:
         'refused: beta cannot be removed, because no other node is online. ' +
         'To stop all packages, run: baton cluster halt',
@@ -302,13 +302,13 @@ describe('planning an operator request', () => {
     [
       'enabling a package keeps its other settings',
       { ask: 'package-enable', package: 'web' },
-      { orders: halted },
+      { overrides: halted },
       { packages: { web: { halted: true, enabled: true } } },
     ],
     [
       'starting a package clears its halted flag',
       start(),
-      { orders: halted },
+      { overrides: halted },
       { packages: { web: { halted: false } } },
     ],
     [
@@ -320,18 +320,18 @@ describe('planning an operator request', () => {
     [
       'node run undoes both a halt and a removal',
       { ask: 'node-run', node: 'beta' },
-      { orders: { haltedNodes: ['beta', 'gamma'], removedNodes: ['beta'] } },
+      { overrides: { haltedNodes: ['beta', 'gamma'], removedNodes: ['beta'] } },
       { haltedNodes: ['gamma'], removedNodes: [] },
     ],
     [
       'halting a node twice lists it only once',
       { ask: 'node-halt', node: 'beta' },
-      { orders: { haltedNodes: ['beta'] } },
+      { overrides: { haltedNodes: ['beta'] } },
       { haltedNodes: ['beta'] },
     ],
   ])("an operator's command updates the settings stored in the cluster state: %s", (_what, request, told, orders) => {
     const planned = planRequest(makeSnapshot(told), { node: 'alpha', request, at: {} });
-    expect('plan' in planned && planned.plan.orders).toMatchObject(orders);
+    expect('plan' in planned && planned.plan.overrides).toMatchObject(orders);
   });
 });
 
@@ -409,13 +409,13 @@ describe('requests for packages with dependencies or exclusions', () => {
     {
       what: 'a surrender includes a package that the previous coordinator began to move',
       request: { ask: 'surrender' },
-      told: { placements: ['web@alpha halt'], orders: { packages: { web: { at: 'beta' } } } },
+      told: { placements: ['web@alpha halt'], overrides: { packages: { web: { at: 'beta' } } } },
       says: 'web moves from alpha to beta',
     },
     {
       what: 'a surrender ignores stopped packages',
       request: { ask: 'surrender' },
-      told: { placements: ['web@alpha halt'], orders: { packages: { web: { halted: true } } } },
+      told: { placements: ['web@alpha halt'], overrides: { packages: { web: { halted: true } } } },
       says: 'done: alpha is not running any packages',
     },
     {
@@ -452,10 +452,10 @@ describe('the remaining steps of a request', () => {
     const [alpha, beta] = ['alpha', 'beta'].map((name) => ({ name, storageId: 'a'.repeat(32) }));
     const still = (voters: object): string[] => {
       const snapshot = makeSnapshot({ placements: [] });
-      const document = { ...snapshot.document, voters: voters as typeof snapshot.document.voters };
-      const orders = { ...document.orders, clusterHalted: true };
+      const document = { ...snapshot.clusterState, voters: voters as typeof snapshot.clusterState.voters };
+      const overrides = { ...document.orders, clusterHalted: true };
       return unmetRequestConditions(
-        { ...snapshot, document: { ...document, orders } },
+        { ...snapshot, clusterState: { ...document, orders: overrides } },
         { request: { ask: 'node-remove', node: 'beta' }, targets: {}, awaits: ['web'] },
       );
     };
@@ -489,19 +489,19 @@ describe('the remaining steps of a request', () => {
     [
       'says that a package being stopped is still held',
       { ask: 'package-halt', package: 'web' },
-      { placements: ['web@alpha halt'], orders: halted, nodes: { alpha: old } },
+      { placements: ['web@alpha halt'], overrides: halted, nodes: { alpha: old } },
       ['web has not stopped on alpha yet'],
     ],
     [
       'is empty once the package has stopped',
       { ask: 'package-halt', package: 'web' },
-      { placements: ['web@alpha halt'], orders: halted },
+      { placements: ['web@alpha halt'], overrides: halted },
       [],
     ],
     [
       'is empty for a stop on an offline node, whose state is unknown',
       { ask: 'package-halt', package: 'web' },
-      { placements: ['web@alpha halt'], orders: halted, nodes: { alpha: { ...lost, ...old } } },
+      { placements: ['web@alpha halt'], overrides: halted, nodes: { alpha: { ...lost, ...old } } },
       [],
     ],
     [

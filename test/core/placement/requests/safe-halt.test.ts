@@ -18,18 +18,18 @@ test.each<{ why: string; node: string; setup: SnapshotSetup; code?: string }>([
   {
     why: 'the package is stopped anyway',
     node: 'alpha',
-    setup: { ...ON_ALPHA, orders: { haltedNodes: ['beta'], packages: { web: { halted: true } } } },
+    setup: { ...ON_ALPHA, overrides: { haltedNodes: ['beta'], packages: { web: { halted: true } } } },
   },
   {
     why: 'the standby is halted',
     node: 'alpha',
-    setup: { ...ON_ALPHA, orders: { haltedNodes: ['beta'] } },
+    setup: { ...ON_ALPHA, overrides: { haltedNodes: ['beta'] } },
     code: 'would-stop-service',
   },
   {
     why: 'the package is on its way to the node',
     node: 'beta',
-    setup: { ...ON_ALPHA, orders: { haltedNodes: ['alpha'] } },
+    setup: { ...ON_ALPHA, overrides: { haltedNodes: ['alpha'] } },
     code: 'would-stop-service',
   },
   {

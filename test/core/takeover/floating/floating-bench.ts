@@ -162,7 +162,7 @@ export class FloatingBench {
   place(epoch: Record<string, number>, elsewhere: string | null = 'beta', state: 'run' | 'halt' = 'run'): void {
     const names = this.env.cluster.packages.map(({ name }) => name);
     const newest = (this.servingPermission.document?.version.revision ?? 0) + 1;
-    const document: ClusterState = {
+    const clusterState: ClusterState = {
       version: { term: 1, revision: newest },
       voters: { next: [] },
       placements: Object.fromEntries(
@@ -177,7 +177,7 @@ export class FloatingBench {
       orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
       digest: '00',
     };
-    this.servingPermission.document = document;
+    this.servingPermission.document = clusterState;
   }
 
   /** Extends the lease and changes nothing else. */

@@ -15,11 +15,11 @@ import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/en
 const EPOCH = { term: 3, revision: 2 };
 
 function servingPermission(change: Partial<PermissionToServePackages> = {}): PermissionToServePackages {
-  const document = { version: EPOCH } as ClusterState;
+  const clusterState = { version: EPOCH } as ClusterState;
   return {
     may: { web: EPOCH },
     leaseEnd: 1000,
-    document,
+    document: clusterState,
     mayGo: false,
     passesRequiredChecks: () => true,
     isCommitted: () => true,
