@@ -41,12 +41,12 @@ export function packageStateOnNode(
 
 /** Returns the alarm, if any, that says that clients cannot use the package. */
 export function findPackageDownAlarm(node: Node, name: string): Alarm | undefined {
-  const { packages } = node.state;
+  const { placement } = node.state;
   const where = currentPlacement(node, name)?.node;
   return (
-    findPackageAlarmOnNode(packages, 'net-down-nowhere-to-go', name, where) ??
-    findPackageAlarmOnNode(packages, 'check-failed-nowhere-to-go', name, where) ??
-    findPackageAlarmOnNode(packages, 'package-down', name, where)
+    findPackageAlarmOnNode(placement, 'net-down-nowhere-to-go', name, where) ??
+    findPackageAlarmOnNode(placement, 'check-failed-nowhere-to-go', name, where) ??
+    findPackageAlarmOnNode(placement, 'package-down', name, where)
   );
 }
 

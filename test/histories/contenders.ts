@@ -25,7 +25,7 @@ export interface Contender {
 
 const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
   name: 'staying-put',
-  edits: [{ file: 'src/core/placement/placement.ts', find: 'decideOptionalMove(inputs, node);', replace: 'null;' }],
+  edits: [{ file: 'src/core/placement/decision.ts', find: 'decideOptionalMove(inputs, node);', replace: 'null;' }],
 };
 
 function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {

@@ -5,7 +5,7 @@ export const BYSTANDER_MUTANTS: readonly Mutant[] = [
   {
     name: 'role-stays-on-standby',
     plants: "the active node never asks for the coordinator's role",
-    edits: [{ file: 'src/core/membership/member.ts', find: 'shouldSeekRole(context)', replace: 'false' }],
+    edits: [{ file: 'src/core/membership/membership.ts', find: 'shouldSeekRole(context)', replace: 'false' }],
     caughtBy: ['S25'],
     aim: 'bystanders',
     seed: 1,

@@ -7,7 +7,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     plants: 'after a restart, a voter assumes that it last answered a coordinator long ago',
     edits: [
       {
-        file: 'src/core/membership/member.ts',
+        file: 'src/core/membership/membership.ts',
         find: '  beginListening(state.contact, now);',
         replace: '  beginListening(state.contact, now);\n  state.contact.answeredAt = now - 5000;',
       },
@@ -343,7 +343,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         replace: '  if (present.node === wanted.node) return kept ?? place(transition);',
       },
       {
-        file: 'src/core/placement/placement.ts',
+        file: 'src/core/placement/decision.ts',
         find: "move.is !== 'none' && snapshot.released[name] !== true",
         replace: 'false',
       },

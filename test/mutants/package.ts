@@ -77,7 +77,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     plants: 'a package keeps waiting for the node that an operator chose, even if that node is offline',
     edits: [
       {
-        file: 'src/core/placement/placement.ts',
+        file: 'src/core/placement/decision.ts',
         find: ' &&\n      whyPackageWillNotRun(snapshot, name, requestedNode) === null;',
         replace: ' && (whyPackageWillNotRun(snapshot, name, requestedNode) === null || true);',
       },

@@ -1,9 +1,9 @@
 /** Determines where a package should be reachable now, and which nodes can observe it from outside. */
-import { isNetUp } from '../health/monitor.js';
+import { isNetUp } from '../health/health.js';
 import { FAR_FUTURE } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { compareVersions } from '../membership/replication/cluster-state.js';
-import { storedClusterState } from '../membership/member.js';
+import { storedClusterState } from '../membership/membership.js';
 import { forwardingMs } from '../io/relay.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';

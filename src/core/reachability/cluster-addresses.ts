@@ -5,7 +5,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 import { isDeepEqual } from '../base/equality.js';
-import { setRecurringPart } from '../health/monitor.js';
+import { setRecurringPart } from '../health/health.js';
 import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
 import { PART_KIND } from '../wire/part.js';
 import { virtualIps } from './plan.js';

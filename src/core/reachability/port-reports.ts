@@ -3,7 +3,7 @@
  * and connections, and repeat what is proven and what fails, so that a daemon that restarts learns it again.
  */
 import { isDeepEqual } from '../base/equality.js';
-import { setRecurringPart } from '../health/monitor.js';
+import { setRecurringPart } from '../health/health.js';
 import { countDroppedInput } from '../health/state.js';
 import type { Ms } from '../input.js';
 import { PART_KIND } from '../wire/part.js';

@@ -6,7 +6,7 @@ import type { Package } from '../../config/cluster.js';
 import { nextHold } from '../base/avoidance.js';
 import { NEVER } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { storedClusterState, placementReasons } from '../membership/member.js';
+import { storedClusterState, placementReasons } from '../membership/membership.js';
 import { necessityOfMove, whatStillAnswers } from './move-necessity.js';
 import type { PortState } from './port-state.js';
 import { COMPARISON_MS, type PackageReachability, type ReachabilityContext } from './state.js';

@@ -3,7 +3,7 @@
  * is repeated only when a daemon has started, so that a rejected file cannot become active at an arbitrary later time.
  */
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
-import { peerInfo } from '../health/monitor.js';
+import { peerInfo } from '../health/health.js';
 import type { ClusterConfigValidation, Draft } from '../configured/revision.js';
 import type { Ms } from '../input.js';
 import { loadConfigText } from './config-transfer.js';

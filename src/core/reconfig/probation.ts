@@ -16,7 +16,7 @@ import {
   type ClusterState,
   type OperatorOverrides,
 } from '../membership/replication/cluster-state.js';
-import * as membership from '../membership/member.js';
+import * as membership from '../membership/membership.js';
 import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/quorum-switch.js';
 import { hasStoredVersion } from '../membership/elections/role.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';

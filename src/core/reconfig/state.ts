@@ -3,10 +3,10 @@ import type { Action } from '../action.js';
 import type { StateVersion } from '../membership/replication/cluster-state.js';
 import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
 import type { RevisionReport } from '../wire/revision-report.js';
-import { peerInfo, sendToPeer } from '../health/monitor.js';
+import { peerInfo, sendToPeer } from '../health/health.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
-import type { MembershipState } from '../membership/member.js';
+import type { MembershipState } from '../membership/membership.js';
 import { otherNodeNames } from '../membership/state.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import type {

@@ -4,7 +4,7 @@
  */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/input.js';
-import type { MembershipState } from '../../core/membership/member.js';
+import type { MembershipState } from '../../core/membership/membership.js';
 import { formatOperatorCommand } from '../../../drivers/scenario/operate.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { NodePlaceholderAssignment } from './role-assignment.js';

@@ -39,11 +39,11 @@ export class CheckedShortcutsInvariant implements Invariant {
   }
 }
 
-function forgetEvaluations({ membership, packages, takeover, change }: NodeState, original: NodeState): void {
+function forgetEvaluations({ membership, placement, takeover, reconfig }: NodeState, original: NodeState): void {
   invalidateHeader(membership.fitness);
   // The additional evaluations must not shift the pauses between evaluations.
-  const { lastInputs, lookedAt, pausedSince, dueAt } = original.packages;
-  Object.assign(packages, {
+  const { lastInputs, lookedAt, pausedSince, dueAt } = original.placement;
+  Object.assign(placement, {
     lookedAt,
     pausedSince,
     dueAt,
@@ -52,7 +52,7 @@ function forgetEvaluations({ membership, packages, takeover, change }: NodeState
   takeover.floating.facts = [];
   takeover.floating.lastPermission = null;
   for (const net of Object.values(takeover.nets)) net.evaluation.lookAt = -Infinity;
-  change.isBusy = true;
+  reconfig.isBusy = true;
 }
 
 /** Describes the actions that are not among the others. */

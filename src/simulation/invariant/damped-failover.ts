@@ -1,5 +1,5 @@
 import type { Input, Ms } from '../../core/input.js';
-import { sourceNodeOfRevertibleMove } from '../../core/membership/member.js';
+import { sourceNodeOfRevertibleMove } from '../../core/membership/membership.js';
 import type { Node } from '../../core/node.js';
 import {
   backOffMs,

@@ -5,10 +5,10 @@ import { move } from './flat-records.js';
 export function renameFieldsOf0100(state: NodeState): void {
   renameInHealth(state.health);
   renameInTakeover(state.takeover);
-  move(state.packages, 'rest', 'lastInputs');
+  move(state.placement, 'rest', 'lastInputs');
   // The earliest versions lack these two stages.
   if (state.reachability !== undefined) renameInReachability(state.reachability);
-  if (state.change !== undefined) renameInReconfig(state.change);
+  if (state.reconfig !== undefined) renameInReconfig(state.reconfig);
 }
 
 function renameInHealth(health: NodeState['health']): void {
@@ -37,10 +37,10 @@ function renameInReachability({ probes, packages }: NodeState['reachability']): 
     for (const port of Object.values(clients?.ports ?? {})) move(port, 'told', 'peerResults');
 }
 
-function renameInReconfig(change: NodeState['change']): void {
-  move(change, 'word', 'ownReport');
-  move(change, 'words', 'peerReports');
-  for (const text of Object.values(change.texts ?? {})) move(text, 'leaves', 'chunks');
-  for (const owner of [...change.pendingRequests, change.watch?.back, change.draftCheck])
+function renameInReconfig(reconfig: NodeState['reconfig']): void {
+  move(reconfig, 'word', 'ownReport');
+  move(reconfig, 'words', 'peerReports');
+  for (const text of Object.values(reconfig.texts ?? {})) move(text, 'leaves', 'chunks');
+  for (const owner of [...reconfig.pendingRequests, reconfig.watch?.back, reconfig.draftCheck])
     move(owner ?? {}, 'survey', 'validation');
 }

@@ -2,7 +2,7 @@
 import type { Action } from '../../../src/core/action.js';
 import type { Cluster, FenceAgent, Package } from '../../../src/config/cluster.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
-import * as member from '../../../src/core/membership/member.js';
+import * as member from '../../../src/core/membership/membership.js';
 import { MembershipBench, makeVersion, type MembershipBenchOptions } from './bench.js';
 
 export function fenceAgent(command: string, change: Partial<FenceAgent> = {}): FenceAgent {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
 import type { FenceAgent } from '../../../src/config/cluster.js';
-import * as member from '../../../src/core/membership/member.js';
+import * as member from '../../../src/core/membership/membership.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from './bench.js';
 import {
   fenceAgent,

@@ -1,6 +1,6 @@
 /** Tests that failed readiness tests prevent voluntary moves, and never a failover. */
 import { describe, expect, test } from 'vitest';
-import { decidePlacements } from '../../../src/core/placement/placement.js';
+import { decidePlacements } from '../../../src/core/placement/decision.js';
 import { planRequest } from '../../../src/core/placement/requests/request-planning.js';
 import type { NodeSnapshot } from '../../../src/core/placement/state.js';
 import type { ClusterRequest } from '../../../src/core/request.js';

@@ -17,11 +17,11 @@ describe('an idle coordinator', () => {
 
   const wake = (): void => void node.step(node.state.membership.now, { kind: 'woke' });
   const staysIdle = (): boolean => {
-    const { lookedAt } = node.state.packages;
-    node.state.packages.lookedAt = -1;
+    const { lookedAt } = node.state.placement;
+    node.state.placement.lookedAt = -1;
     wake();
-    const rested = node.state.packages.lookedAt === -1;
-    node.state.packages.lookedAt = lookedAt;
+    const rested = node.state.placement.lookedAt === -1;
+    node.state.placement.lookedAt = lookedAt;
     return rested;
   };
 
@@ -29,7 +29,7 @@ describe('an idle coordinator', () => {
     expect(staysIdle()).toBe(true);
     const request = { ask: 'package-halt', package: node.options.cluster.packages[0]!.name, dryRun: true } as const;
     node.step(node.state.membership.now, { kind: 'operator-asked', id: 1, request });
-    expect(Object.values(node.state.packages.tasks)).toMatchObject([{ answer: { ok: true } }]);
+    expect(Object.values(node.state.placement.tasks)).toMatchObject([{ answer: { ok: true } }]);
     wake();
     expect(staysIdle()).toBe(true);
   });

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { planRequest } from '../../../src/core/placement/requests/request-planning.js';
-import { whyPackageWillNotRun } from '../../../src/core/placement/placement.js';
+import { whyPackageWillNotRun } from '../../../src/core/placement/decision.js';
 import { placementChangesFor, makePackage, makeSnapshot, type PlacementCase, type SnapshotSetup } from './snapshots.js';
 
 const full = { stores: false };

@@ -24,7 +24,7 @@ test('a seed with many packages batches results and postpones placement, and vio
   const reached = { batch: false, pause: false };
   Node.prototype.step = function (now, input) {
     const actions = step.value!.call(this, now, input);
-    const { dueAt, pausedSince = Infinity } = this.state.packages;
+    const { dueAt, pausedSince = Infinity } = this.state.placement;
     reached.batch ||= 'hasMore' in input && input.kind !== 'host-changed';
     reached.pause ||= now < dueAt && dueAt === pausedSince + batchIntervalMs(this.cluster);
     return actions;

@@ -9,7 +9,7 @@
  * change. A sole survivor whose network fails briefly therefore loses nothing.
  */
 import type { Cluster, Package } from '../../../config/cluster.js';
-import type { ClientReachability } from '../../health/monitor.js';
+import type { ClientReachability } from '../../health/health.js';
 import type { HealthPort } from '../../health/membership-port.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../input.js';

@@ -5,7 +5,7 @@
 import type { Package } from '../../../config/cluster.js';
 import { decodePrerequisites, encodePrerequisites } from '../../wire/prerequisites.js';
 import { PART_KIND } from '../../wire/part.js';
-import { sendToPeer } from '../../health/monitor.js';
+import { sendToPeer } from '../../health/health.js';
 import { NEVER } from '../../health/state.js';
 import type { PackagePrerequisites, Input, Ms } from '../../input.js';
 import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from '../state.js';

@@ -1,6 +1,6 @@
 /** Ranks a package's nodes by effective priority, which is `nodePriorities` plus the weights of the health checks. */
 import type { HealthCheck, Package } from '../../../config/cluster.js';
-import { effectivePriority, weightedChecks } from '../../health/monitor.js';
+import { effectivePriority, weightedChecks } from '../../health/health.js';
 import type { PackageStatus } from '../../status.js';
 import type { Outranked } from '../../reporting/reason.js';
 import type { NodeSnapshot } from '../state.js';

@@ -4,7 +4,7 @@
  */
 import { logEvent } from '../../reporting/journal.js';
 import type { Ms } from '../../input.js';
-import * as membership from '../../membership/member.js';
+import * as membership from '../../membership/membership.js';
 import { chooseBestNode } from '../candidates/choice.js';
 import { buildClusterSnapshot } from '../snapshot.js';
 import { totalMoveDelayFromProgramsMs } from '../programs.js';

@@ -7,7 +7,7 @@
  */
 import { PART_KIND } from '../../wire/part.js';
 import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../../wire/move-warning.js';
-import { sendToPeer } from '../../health/monitor.js';
+import { sendToPeer } from '../../health/health.js';
 import { NEVER } from '../../health/state.js';
 import type { Input, Ms } from '../../input.js';
 import {

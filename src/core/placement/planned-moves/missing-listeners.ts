@@ -3,7 +3,7 @@ import type { Package } from '../../../config/cluster.js';
 import { findPackage } from '../../base/lookup.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { MOVING_REQUESTS } from './move-verification.js';
-import { decidePlacements, type PlacementDecision } from '../placement.js';
+import { decidePlacements, type PlacementDecision } from '../decision.js';
 import { isProgram } from '../programs.js';
 import type { ClusterSnapshot, OperatorRequestTask, RequestPlan } from '../state.js';
 

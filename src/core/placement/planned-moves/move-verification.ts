@@ -4,7 +4,7 @@ import { causeTraits } from '../../reporting/placement-causes.js';
 import type { Ms } from '../../input.js';
 import { findPackage } from '../../base/lookup.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import { placementReasons } from '../../membership/member.js';
+import { placementReasons } from '../../membership/membership.js';
 import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { isRunningOnNode } from '../requests/request-planning.js';
 import type { ClusterSnapshot, OperatorRequestTask, PlacementState } from '../state.js';

@@ -17,7 +17,7 @@ import { dependencyGroup, inDependencyOrder } from '../candidates/group.js';
 import { nodesWithMoveListeners, sendMoveWarningMessages } from './listeners.js';
 import { isRunningOnNode } from '../requests/request-planning.js';
 import type { ConditionDurationTracker } from '../snapshot.js';
-import type { PlacementDecision } from '../placement.js';
+import type { PlacementDecision } from '../decision.js';
 import type { PlacementStageContext, ClusterSnapshot, OperatorRequestTask, IssuedMoveWarning } from '../state.js';
 import { taskTimeoutMs } from '../requests/task.js';
 import type { PlacementVerdict } from '../verdict.js';

@@ -5,7 +5,7 @@
 import { memoizeByObject } from '../../base/computed-once.js';
 import { BLANK_VERSION, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { exclusionMap } from '../candidates/eligibility.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import type { ClusterSnapshot, NodeSnapshot } from '../state.js';
 
 type Placements = ClusterState['placements'];

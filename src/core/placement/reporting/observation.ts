@@ -4,7 +4,7 @@ import type { SilenceDoubt } from '../../reporting/status-details.js';
 import type { Package } from '../../../config/cluster.js';
 import type { LocalPackageState } from '../../environment.js';
 import { compareVersions, formatStateVersion, type ClusterState } from '../../membership/replication/cluster-state.js';
-import { knownCoordinator, placementReasons } from '../../membership/member.js';
+import { knownCoordinator, placementReasons } from '../../membership/membership.js';
 import { CUTOVER_LOCK_OWNER } from '../../request.js';
 import type { PackageStatus } from '../../status.js';
 import { failureInCurrentPlacement, findIncompleteStop, isDisabledByFailure } from '../policies/failed-programs.js';

@@ -6,7 +6,7 @@ import type { PackageObstacle, PackageStatus } from '../../status.js';
 import { commandLine } from '../../request.js';
 import { exclusionMap, packageNetsDownOrUnknown } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import { findRemedy, nodesAwaitingConfirmation } from './remedy.js';
 import { isNodePresent } from '../requests/request-planning.js';
 import type { ClusterSnapshot } from '../state.js';

@@ -8,7 +8,7 @@ import type { ClusterRequest } from '../../request.js';
 import { findCheckFailure } from '../candidates/check-results.js';
 import { packageNetsDownOrUnknown, whyNodeIsUnavailable } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import { isNodePresent, planRequest } from '../requests/request-planning.js';
 import type { ClusterSnapshot } from '../state.js';
 

@@ -7,7 +7,7 @@ import type { OperatorOverrides } from '../../membership/replication/cluster-sta
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { shouldRunWarmStandbyOnNode } from '../candidates/eligibility.js';
 import { inDependencyOrder } from '../candidates/group.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import { isProgram } from '../programs.js';
 import { describeLostService } from '../reporting/wording.js';
 import type { ClusterSnapshot, RequestPlan } from '../state.js';

@@ -14,7 +14,7 @@ import {
 } from '../candidates/group.js';
 import { whyNodeHaltIsRefused } from './halt-refusal.js';
 import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
 import { describeReasons } from '../../reporting/wording.js';

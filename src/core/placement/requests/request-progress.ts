@@ -1,6 +1,6 @@
 /** Determines what an operator's request is still waiting for. */
 import { isRunningOnNode } from './request-planning.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import type { ClusterSnapshot, OperatorRequestTask } from '../state.js';
 import { drainingNodeOf } from '../../membership/moves/move.js';
 

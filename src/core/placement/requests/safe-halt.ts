@@ -4,7 +4,7 @@
  */
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import { describeReasons } from '../../reporting/wording.js';
-import { decidePlacements } from '../placement.js';
+import { decidePlacements } from '../decision.js';
 import { rehearsePlacements } from '../reporting/failover-rehearsal.js';
 import type { ClusterSnapshot } from '../state.js';
 

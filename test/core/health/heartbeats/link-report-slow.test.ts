@@ -9,7 +9,7 @@ import {
 } from '../../../../src/core/wire/link-report.js';
 import { receptionTimesInReport } from '../../../../src/core/health/poller/connectivity.js';
 import { buildLinkReports } from '../../../../src/core/health/heartbeats/link-report.js';
-import * as health from '../../../../src/core/health/monitor.js';
+import * as health from '../../../../src/core/health/health.js';
 import { verdictLabel as describeVerdict } from '../../../../src/core/health/interfaces/verdict.js';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import { heartbeatTestCluster, HeartbeatNetwork } from '../heartbeat-network.js';

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Ms } from '../../../../src/core/input.js';
 import type { Action } from '../../../../src/core/action.js';
-import { isAliveWithoutHeartbeats } from '../../../../src/core/health/monitor.js';
+import { isAliveWithoutHeartbeats } from '../../../../src/core/health/health.js';
 import { updateBlockedHeartbeatAlarm } from '../../../../src/core/health/heartbeats/sign-of-life.js';
 import { HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';
 

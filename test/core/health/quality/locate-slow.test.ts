@@ -5,7 +5,7 @@
  * @module-tag release
  */
 import { describe, expect, test } from 'vitest';
-import * as health from '../../../../src/core/health/monitor.js';
+import * as health from '../../../../src/core/health/health.js';
 import { repetitions } from '../../../repetitions.js';
 import { SEED } from '../../../seed.js';
 import { Fabric, type FabricOptions } from '../fabric.js';

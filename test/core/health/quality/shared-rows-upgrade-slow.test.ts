@@ -18,8 +18,10 @@ vi.mock('../../../../src/core/node.js', async (original) => {
   const { buildRelease, whyReleasesUnavailable: whyUnavailable } = await import('../../../release.js');
   if (whyUnavailable() !== null) return current;
   const released = (await import(join(dirname(buildRelease('0.11.0')), '../dist/src/core/node.js'))) as typeof NodeFile;
+  const { withTodaysStageNames } = await import('../../../mutants/released-node.js');
+  const ReleasedNode = withTodaysStageNames(released.Node);
   const construct = (_: unknown, args: ConstructorParameters<typeof NodeFile.Node>): NodeFile.Node =>
-    new (releasedHosts.has(args[0].node) ? released : current).Node(...args);
+    new (releasedHosts.has(args[0].node) ? ReleasedNode : current.Node)(...args);
   return { ...current, Node: new Proxy(current.Node, { construct }) };
 });
 

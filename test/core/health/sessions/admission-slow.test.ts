@@ -9,7 +9,7 @@ import {
 } from '../../../../src/core/wire/heartbeat.js';
 import { encodePoll, POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
 import { PART_KIND } from '../../../../src/core/wire/part.js';
-import * as health from '../../../../src/core/health/monitor.js';
+import * as health from '../../../../src/core/health/health.js';
 import { FrameMutator } from '../../wire/mutator.js';
 import { fakeAuthTag } from '../fabric.js';
 import {

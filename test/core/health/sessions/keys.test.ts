@@ -11,7 +11,7 @@ import {
   keyForMulticast,
   acceptedKeys,
 } from '../../../../src/core/health/sessions/keys.js';
-import { setRecurringParts } from '../../../../src/core/health/monitor.js';
+import { setRecurringParts } from '../../../../src/core/health/health.js';
 import { KEY_ID } from '../../../no-cipher.js';
 import { HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';
 

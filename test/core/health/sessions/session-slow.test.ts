@@ -9,7 +9,7 @@ import {
 } from '../../../../src/core/wire/poll.js';
 import type { PollFrame } from '../../../../src/core/wire/poll-content.js';
 import type { Action } from '../../../../src/core/action.js';
-import * as health from '../../../../src/core/health/monitor.js';
+import * as health from '../../../../src/core/health/health.js';
 import { admitPeerIncarnation } from '../../../../src/core/health/sessions/session.js';
 import { KEY_ID } from '../../../no-cipher.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import * as health from '../../../../src/core/health/monitor.js';
+import * as health from '../../../../src/core/health/health.js';
 import { decodeArp } from '../../../../src/core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../../src/core/wire/mac.js';

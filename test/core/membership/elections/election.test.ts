@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import type { Cluster } from '../../../../src/config/cluster.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 
 describe('persistence', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { ArbiterRecord } from '../../../../src/core/membership/arbiter/arbiter-record.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion, voter } from '../bench.js';
 
 const VOTERS = ['alpha', 'beta', '@arbiter'];

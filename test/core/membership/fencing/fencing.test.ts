@@ -4,7 +4,7 @@ import type { Action } from '../../../../src/core/action.js';
 import type { FenceAgent } from '../../../../src/config/cluster.js';
 import type { AgentOutcome } from '../../../../src/core/input.js';
 import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
 import {
   fenceAgent,

@@ -6,7 +6,7 @@ import {
   healthFlagDeadlines,
   recordLeaseLoss,
 } from '../../../../src/core/membership/peers/node-fitness.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { STORAGE_IDS, MembershipBench, makeVersion } from '../bench.js';
 
 const losesLease = (bench: MembershipBench): boolean => localHealthFlags(bench.env, bench.state).losesLease;

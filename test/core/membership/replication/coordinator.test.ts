@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { isQuorum, quorumTime } from '../../../../src/core/membership/voters/quorum.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import { NEVER, voterKey } from '../../../../src/core/membership/state.js';

@@ -7,7 +7,7 @@ import { NO_CAPABILITIES } from '../../../../src/core/wire/capabilities.js';
 import { NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
 import type { ClusterState, Voter } from '../../../../src/core/membership/replication/cluster-state.js';
 import { ARBITER_VOTER_NAME } from '../../../../src/core/membership/replication/cluster-state.js';
-import * as member from '../../../../src/core/membership/member.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import { desiredVoters } from '../../../../src/core/membership/voters/voters.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 import type { ClusterMode } from '../simulation.js';

@@ -15,7 +15,7 @@ import { decodeRevisionReport } from '../wire/revision-report.js';
 import { retainEntries } from '../configured/removed-names.js';
 import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
-import * as membership from '../membership/member.js';
+import * as membership from '../membership/membership.js';
 import { isSwitchingToQuorum } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
 import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../configured/revision.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TCP_CHECK, makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
-import { decidePlacements } from '../../../src/core/placement/placement.js';
+import { decidePlacements } from '../../../src/core/placement/decision.js';
 
 describe('properties of placement for any cluster snapshot', () => {
   const health = fc.constantFrom('alive', 'suspect', 'lost', 'left', 'unheard');
@@ -60,13 +60,13 @@ describe('properties of placement for any cluster snapshot', () => {
           if (next.node === before.node) continue;
           const there = snapshot.nodes[next.node!]!;
           expect(there).toMatchObject({ health: 'alive', leaving: false, nets: { public: true } });
-          expect(all.orders.haltedNodes).not.toContain(next.node);
+          expect(all.overrides.haltedNodes).not.toContain(next.node);
           for (const [other, { node, state }] of Object.entries({ ...snapshot.clusterState.placements, ...change })) {
             const excludes = all.packages.some((pkg) => pkg.name === name && pkg.excludes.includes(other));
             if (excludes && state === 'run') expect(node).not.toBe(next.node);
           }
         }
-        if (all.orders.clusterHalted) for (const next of Object.values(change)) expect(next.state).toBe('halt');
+        if (all.overrides.clusterHalted) for (const next of Object.values(change)) expect(next.state).toBe('halt');
       }),
       { numRuns: 3000 },
     );
