@@ -12,7 +12,7 @@ import type { Cipher, HmacFunction } from '../../core/wire/crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL, readEtherType } from '../../core/wire/ethernet.js';
 import { hexAt, numberAt } from '../../core/wire/octet.js';
 import { readClaimedSenderNic } from '../../core/wire/poll.js';
-import { migrateRecordedInput, migrateRecordedState } from './earlier-state.js';
+import { migrateRecordedInput, migrateRecordedState } from './migrations/migrate.js';
 import { RecordingError, type RecordingFile } from './recording-file.js';
 import { ENGLISH } from '../../render/wording/english.js';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import type { NodeState } from '../../../src/core/node.js';
-import { convertFlatMembership } from '../../../src/simulation/replay/flat-membership.js';
+import { convertFlatMembership } from '../../../src/simulation/replay/migrations/up-to-0.10.0-membership.js';
 import { RecordingPlayer } from '../../../src/simulation/replay/player.js';
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';

@@ -1,8 +1,21 @@
-/** Versions up to 0.8.0 kept some facts only as alarms. This file copies them into the fields that now hold them. */
-import { isIgnoredPeerCause } from '../../core/health/sessions/ignored-peers.js';
-import type { NodeState } from '../../core/node.js';
-import { diskTestFailed } from '../../core/membership/peers/fitness-state.js';
+/** Migrates what the versions up to 0.8.0 recorded. */
+import { isIgnoredPeerCause } from '../../../core/health/sessions/ignored-peers.js';
+import type { NodeState } from '../../../core/node.js';
+import { diskTestFailed } from '../../../core/membership/peers/fitness-state.js';
+import { move } from './fields.js';
 
+/** Renames the fields that versions up to 0.8.0 recorded under other names. */
+export function renameFieldsOf080({ membership, takeover }: NodeState): void {
+  for (const peer of Object.values(membership.peers)) move(peer, 'standing', 'header');
+  move(membership.election, 'given', 'released');
+  if (membership.arbiter?.suspended) move(membership.arbiter.suspended.election, 'given', 'released');
+  for (const net of Object.values(takeover.nets)) {
+    move(net, 'portfolio', 'nicConfig');
+    if (net.mac.move !== null) move(net.mac.move.request, 'portfolio', 'nicConfig');
+  }
+}
+
+/** Versions up to 0.8.0 kept some facts only as alarms. This function copies them into the fields that now hold them. */
 export function copyFactsFromAlarms({ health, membership, takeover }: NodeState): void {
   if (health.ignoredPeers.length === 0)
     for (const { what, about } of Object.values(health.alarms))

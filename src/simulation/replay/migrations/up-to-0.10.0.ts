@@ -1,6 +1,6 @@
 /** Renames the fields outside the membership stage that versions up to 0.10.0 recorded under other names. */
-import type { NodeState } from '../../core/node.js';
-import { move } from './flat-records.js';
+import type { NodeState } from '../../../core/node.js';
+import { move } from './fields.js';
 
 export function renameFieldsOf0100(state: NodeState): void {
   renameInHealth(state.health);

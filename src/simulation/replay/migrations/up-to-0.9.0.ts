@@ -1,9 +1,22 @@
-/** Converts the flat record that versions up to 0.9.0 kept of each NIC's quality into the parts that each mechanism now owns. */
-import type { Hold } from '../../core/base/avoidance.js';
-import type { LossFindings, NicAvoidance, NicQuality } from '../../core/health/quality/state.js';
-import type { Ms } from '../../core/input.js';
-import type { NodeState } from '../../core/node.js';
-import { copy, type Fields } from './flat-records.js';
+/** Migrates what the versions up to 0.9.0 recorded. */
+import type { Hold } from '../../../core/base/avoidance.js';
+import type { LossFindings, NicAvoidance, NicQuality } from '../../../core/health/quality/state.js';
+import type { Ms } from '../../../core/input.js';
+import type { NodeState } from '../../../core/node.js';
+import { copy, move, type Fields } from './fields.js';
+
+/** Renames the fields and states that versions up to 0.9.0 all called a trial. */
+export function renameFieldsOf090({ health, reconfig }: NodeState): void {
+  for (const { bond, targets } of Object.values(health.nics)) {
+    move(bond ?? {}, 'trial', 'attempt');
+    move(bond ?? {}, 'failedTrial', 'failedAttempt');
+    for (const { pings } of Object.values(targets)) if ('owed' in pings.trust) pings.trust.is = 'distrusted';
+  }
+  if (reconfig === undefined) return;
+  move(reconfig, 'commandTrial', 'commandTest');
+  for (const report of [reconfig.known, reconfig.ownReport, ...Object.values(reconfig.peerReports ?? {})])
+    move(report ?? {}, 'isOnTrial', 'isOnProbation');
+}
 
 export interface FlatNicQuality extends Fields, LossFindings, Pick<NicQuality, 'pairs' | 'witness'> {
   avoided: { since: Ms; follows: string | null; cleaner: string[]; needsNoHold?: true } | null;
@@ -11,6 +24,7 @@ export interface FlatNicQuality extends Fields, LossFindings, Pick<NicQuality, '
   hold: Hold;
 }
 
+/** Converts the flat record that versions up to 0.9.0 kept of each NIC's quality into the parts that each mechanism now owns. */
 export function convertFlatQuality({ health }: NodeState): void {
   for (const { nics } of Object.values(health.quality?.nets ?? {}))
     for (const [name, old] of Object.entries<object>(nics))

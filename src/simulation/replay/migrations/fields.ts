@@ -1,4 +1,4 @@
-/** Helps to convert the flat records of versions up to 0.6.0 into the sub-records that each mechanism now owns. */
+/** Copies, renames and removes the fields of a record whose form no type describes any longer. */
 
 export type Fields = Record<string, unknown>;
 
@@ -15,4 +15,12 @@ export function move(record: object, from: string, to: string): void {
   if (!(from in known)) return;
   known[to] = known[from];
   delete known[from];
+}
+
+/** Removes a numeric field, and returns its value. */
+export function take(record: object, key: string): number | undefined {
+  const known = record as Record<string, number>;
+  const value = known[key];
+  delete known[key];
+  return value;
 }
