@@ -19,7 +19,7 @@ const SYSTEMD_WAIT_MIN_MS: Ms = 100;
 
 /**
  * Wraps the systemctl command of a `systemd:` resource in systemd-unit.sh, and returns any other command unchanged.
- * `start` is the run that started the unit. It is absent if the unit was found running on a standby node, which is
+ * `trackedRun` is the run that started the unit. It is absent if the unit was found running on a standby node, which is
  * checked only for exclusive packages.
  */
 export function wrapSystemctlCommandInScript(

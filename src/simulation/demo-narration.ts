@@ -14,8 +14,7 @@ export interface DemoStep {
   /** The timeline lines in chronological order. The first step includes the start of the daemons, which precedes time 0. */
   lines: TimelineLine[];
   /**
-   * The ping measurements of the whole run so far, not only of this step. The same is true of the address ownership
-   * periods in `holds`.
+   * The ping measurements of the whole run so far, not only of this step. The same is true of `ownerships`.
    */
   probes: Pick<ClientProbeReport, 'address' | 'gaps'>[];
   ownerships: OwnershipInterval[];

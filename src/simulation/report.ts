@@ -110,6 +110,7 @@ export interface ScenarioReport extends RunConditions {
     felt: { client: string; address: string; longestMs: Ms }[];
   }[];
   judged: ExpectationResult[];
+  /** The layout of the site, under the name that `--json` prints. */
   setting: ScenarioLayout;
   /** The faults that were active before the daemons started. */
   before: string[];

@@ -69,7 +69,7 @@ export function confirmedRunner(node: Node, name: string): ServingNode | null {
   const own = node.state.jobs[name];
   if (own?.state === 'running' && own.epoch !== null) return { node: node.options.node, epoch: own.epoch };
   const placement = currentPlacement(node, name);
-  // The source node (`giver`) of a move keeps serving until the coordinator orders it to release the package.
+  // The source node of a move keeps serving until the coordinator orders it to release the package.
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
     const job = packageStateOnNode(node, place.node, name);

@@ -80,7 +80,7 @@ export class DirectIoDevice {
     }
   }
 
-  /** Locks a byte range for as long as this process may still write to it (see `lockRange`). Throws `DiskError`. */
+  /** Locks a byte range for as long as this process may still write to it (see `lockFileByteRange`). Throws `DiskError`. */
   lock(at: number, length: number): void {
     attempt(this.path, () => lockFileByteRange(this.#fd, at, length));
   }

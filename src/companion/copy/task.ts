@@ -52,7 +52,7 @@ export interface CopyOutcome {
 }
 
 export function copyTasksForNode(cluster: Cluster, node: string, stateDir: string): CopyTask[] {
-  // A directory's name depends only on what is copied, so that the stored replication state survives renaming the
+  // A directory's name depends only on what is copied, so that the marker survives renaming the
   // package or reordering its jobs.
   const folderFor = (...paths: string[]): string =>
     join(resolve(stateDir), 'copy', createHash('sha256').update(paths.join('\0')).digest('hex').slice(0, 16));

@@ -34,6 +34,7 @@ export interface Problem extends Condition {
 
 /** Says which node was to send a message, and at what wall clock time. */
 export interface Report {
+  /** The sender. The name of this field is stored. */
   teller: string;
   /** It is null while no message is under way, and absent in the state of versions up to 0.5.0. */
   at?: number | null;

@@ -87,6 +87,7 @@ export interface ReplayReport {
    * updates.
    */
   holds: OwnershipInterval[];
+  /** The layout of the site, under the name that `--json` prints. */
   setting: ScenarioLayout;
   /** The time up to which the recordings were replayed. */
   endedAt: Ms;

@@ -41,6 +41,7 @@ export interface AuditResult {
   tried: number;
   /** Descriptions of problems in the simulation runs, and of state that could not be reproduced. */
   trouble: string[];
+  /** The layout of the site, under the name that `--json` prints. */
   setting: ScenarioLayout;
   /** The faults that are currently present in the cluster. */
   down: string[];

@@ -104,7 +104,7 @@ export type ArbiterFailureReason =
   | 'stale';
 
 export type ArbiterRegisterResponse =
-  /** The read, create or write succeeded. */
+  /** The read, create or write succeeded. Recordings store the compare-and-swap token under the name `stamp`. */
   | { outcome: 'done'; stamp: ArbiterCompareAndSwapToken; record: ArbiterRecord }
   /** A read or write found that the record does not exist. */
   | { outcome: 'missing' }

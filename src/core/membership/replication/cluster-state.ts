@@ -207,6 +207,7 @@ export interface ClusterState {
   readonly placements: Readonly<Record<string, Readonly<Placement>>>;
   /** The reasons for the placements. It is absent if the state was written by a version of baton that records none. */
   readonly reasons?: Record<string, PlacementReason>;
+  /** The operator overrides. The name of this field is stored and sent. */
   readonly orders: OperatorOverrides;
   /** The nodes that have been fenced by fence agents or are due to be. */
   readonly fences?: Record<string, FenceRecord>;
@@ -399,8 +400,8 @@ function parseQuorumSwitch(value: unknown): NonNullable<ClusterState['toQuorum']
 }
 
 /**
- * Validates a cluster state, and returns null if it is invalid. Unknown fields in the stored operator commands
- * (`orders`) are preserved.
+ * Validates a cluster state, and returns null if it is invalid. Unknown fields in the stored operator overrides
+ * are preserved.
  */
 export function parseClusterState(value: unknown): ClusterState | null {
   if (!isRecord(value) || !isRecord(value['voters']) || !isRecord(value['placements'])) return null;

@@ -11,7 +11,7 @@ export interface DurableRecord {
   readonly term: number;
   /** The candidate that this voter voted for in that term, if any. */
   readonly votedFor: Voter | null;
-  /** The newest stored cluster state, whether or not it is committed. It is null on a node without state. */
+  /** The newest stored cluster state, whether or not it is committed. It is null on a node without state. The name is stored. */
   readonly document: ClusterState | null;
 }
 

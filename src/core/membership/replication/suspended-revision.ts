@@ -5,7 +5,7 @@
 import type { ClusterState } from './cluster-state.js';
 
 /**
- * Returns `adapted`, which is `document` reduced to the older file, with the revision suspended. `before` is set aside,
+ * Returns `adapted`, which is `clusterState` reduced to the older file, with the revision suspended. `before` is set aside,
  * because it would let a lease of the older file survive the revision's activation (rule F3).
  */
 export function withRevisionSuspended(clusterState: ClusterState, adapted: ClusterState): ClusterState {

@@ -106,7 +106,7 @@ function planWithForce(
 }
 
 /**
- * Removes an operator's choice of node (`PackageOrder.at`) when the package starts elsewhere, because it applies only
+ * Removes an operator's choice of node (`PackageOverride.at`) when the package starts elsewhere, because it applies only
  * while the package runs there.
  */
 export function withoutStalePackageNodePins(overrides: OperatorOverrides, change: Placements): OperatorOverrides {
