@@ -3,7 +3,8 @@
  * two implementations: `linux` (the real kernel) and `simulator` (memory and virtual time).
  */
 import type { Action } from '../src/core/action.js';
-import type { Input, Ms } from '../src/core/input.js';
+import type { Ms } from '../src/core/base/time.js';
+import type { Input } from '../src/core/input.js';
 
 export interface Driver {
   /** Returns the monotonic time in milliseconds, which is the `now` of every step. */

@@ -6,7 +6,8 @@
  *    ▲                                      │
  *    └───────── the token expired ──────────┘
  */
-import type { GateOutcome, Ms } from '../src/core/input.js';
+import type { Ms } from '../src/core/base/time.js';
+import type { GateOutcome } from '../src/core/input.js';
 import type { GateRelay } from '../src/core/io/relay.js';
 
 /**

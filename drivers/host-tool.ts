@@ -4,7 +4,7 @@
  * are run by `agent/runner.ts` instead.
  */
 import { spawn, spawnSync, type SpawnSyncOptions } from 'node:child_process';
-import type { Ms } from '../src/core/input.js';
+import type { Ms } from '../src/core/base/time.js';
 
 const TIMEOUT_MS: Ms = 30_000;
 const OUTPUT_MAX_BYTES = 64 << 20;

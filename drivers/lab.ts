@@ -4,7 +4,7 @@
  * The same scenario runs on both.
  */
 import type { Fault, Scenario } from './scenario/scenario.js';
-import type { Ms } from '../src/core/input.js';
+import type { Ms } from '../src/core/base/time.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
 
 /** The actual contents of one node's kernel tables, regardless of what its daemon believes. */

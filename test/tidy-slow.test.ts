@@ -152,10 +152,11 @@ describe('layers', () => {
         'wire/macvlan.ts',
       ],
     ],
-    ['src/core/membership/leases/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
+    ['src/core/membership/leases/lease-duration.ts', ['base/time.ts', 'wire/clock.ts']],
     [
       'src/client/',
       [
+        'base/time.ts',
         'input.ts',
         'status.ts',
         'request.ts',

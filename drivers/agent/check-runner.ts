@@ -2,7 +2,8 @@
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
-import type { AgentOutcome, CheckFailure, Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
+import type { AgentOutcome, CheckFailure } from '../../src/core/input.js';
 import { lastOutputLine } from '../../src/core/reporting/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';

@@ -3,7 +3,7 @@
  * without this process's environment. Each program gets its own process group, which is killed on timeout, and its
  * output is truncated to a limit. Every run ends with exactly one `agent-exited` input.
  */
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import type { AgentOutcome } from '../../src/core/input.js';
 import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';

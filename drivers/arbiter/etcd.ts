@@ -3,7 +3,7 @@
  * linearizable. A write is one compare-and-swap transaction, which returns the key's current value if the comparison
  * fails.
  */
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import type {
   ArbiterRequest,
   ArbiterRegisterResponse,

@@ -13,7 +13,7 @@ import { floatingAddressIds } from '../../src/core/takeover/floating/floating-ad
 import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { parseOperatorCommand } from '../scenario/operate.js';
 import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
 import type {

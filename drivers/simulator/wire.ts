@@ -8,7 +8,7 @@
  */
 import type { decodeArp } from '../../src/core/wire/arp.js';
 import type { decodeNdp } from '../../src/core/wire/ndp.js';
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import { Clock } from './clock.js';
 import { Random } from './random.js';
 import { SharedDiskMountTracker } from './fencing/storage.js';

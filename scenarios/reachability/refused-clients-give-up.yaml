@@ -27,7 +27,21 @@ cluster:
 before: [unbind-service alpha]
 steps:
   - { at: 0s, expect: { within: 10s, holder: { web: alpha } } }
-  - { at: 12s, fault: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
-  - { at: 22s, heal: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 40s, throughout: true, holder: { web: alpha }, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
+  - {
+      at: 12s,
+      fault: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } },
+    }
+  - {
+      at: 22s,
+      heal: use-port client 10.77.0.100 tcp 80 500ms,
+      expect:
+        {
+          within: 40s,
+          throughout: true,
+          holder: { web: alpha },
+          alarms: { alpha: [port-unanswered], beta: [port-unanswered] },
+        },
+    }
   - { at: 63s, heal: unbind-service alpha, expect: { within: 4s, noAlarms: { alpha: [], beta: [] } } }
 until: 68s

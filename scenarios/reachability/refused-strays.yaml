@@ -31,18 +31,46 @@ before: [unbind-service alpha]
 steps:
   - { at: 0s, expect: { within: 10s, holder: { web: alpha } } }
   - { at: 12s, say: a stray connection or a quick scan raises nothing, fault: use-port client 10.77.0.100 tcp 80 500ms }
-  - { at: 14s, heal: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 15s, throughout: true, noAlarms: { alpha: [], beta: [] } } }
-  - { at: 30s, say: an operator ends the warning, fault: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
+  - {
+      at: 14s,
+      heal: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 15s, throughout: true, noAlarms: { alpha: [], beta: [] } },
+    }
+  - {
+      at: 30s,
+      say: an operator ends the warning,
+      fault: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } },
+    }
   - { at: 39s, heal: use-port client 10.77.0.100 tcp 80 500ms }
   - { at: 55s, do: 'alpha: package reset-failed web', expect: { within: 3s, noAlarms: { alpha: [], beta: [] } } }
-  - { at: 60s, say: so does a stop of the package, fault: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
+  - {
+      at: 60s,
+      say: so does a stop of the package,
+      fault: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } },
+    }
   - { at: 69s, heal: use-port client 10.77.0.100 tcp 80 500ms }
   - { at: 85s, do: 'alpha: package halt web', expect: { within: 3s, noAlarms: { alpha: [], beta: [] } } }
-  - { at: 90s, do: 'alpha: package start web', expect: { within: 8s, throughout: true, noAlarms: { alpha: [], beta: [] } } }
-  - { at: 100s, say: a persistent scanner is forgotten after ten minutes, fault: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
+  - {
+      at: 90s,
+      do: 'alpha: package start web',
+      expect: { within: 8s, throughout: true, noAlarms: { alpha: [], beta: [] } },
+    }
+  - {
+      at: 100s,
+      say: a persistent scanner is forgotten after ten minutes,
+      fault: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } },
+    }
   - { at: 109s, heal: use-port client 10.77.0.100 tcp 80 500ms }
   - { at: 720s, expect: { within: 5s, noAlarms: { alpha: [], beta: [] } } }
-  - { at: 730s, say: the removal of the check ends the warning, fault: use-port client 10.77.0.100 tcp 80 500ms, expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } } }
+  - {
+      at: 730s,
+      say: the removal of the check ends the warning,
+      fault: use-port client 10.77.0.100 tcp 80 500ms,
+      expect: { within: 8s, alarms: { alpha: [port-unanswered], beta: [port-unanswered] } },
+    }
   - { at: 739s, heal: use-port client 10.77.0.100 tcp 80 500ms }
   - { at: 755s, do: 'alpha: apply without-check', expect: { within: 5s, noAlarms: { alpha: [], beta: [] } } }
 until: 762s

@@ -3,7 +3,7 @@
  * before another node stops waiting for it, and a NIC must be polled more than once before it is marked down.
  */
 import type { Timing } from './cluster.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
 import { formatConfigDuration } from './values/duration.js';
 

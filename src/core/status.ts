@@ -8,7 +8,8 @@ import type { HealthReason, NicHealth } from './reporting/nic-health.js';
 import type { JournalEvent } from './event-catalog.js';
 
 export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
-import type { Ms, ProgramRun, UnlistedAddress } from './input.js';
+import type { Ms } from './base/time.js';
+import type { ProgramRun, UnlistedAddress } from './input.js';
 import type { Reason } from './reporting/reason.js';
 import type { ClusterRequest } from './request.js';
 import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';

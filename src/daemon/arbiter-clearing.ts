@@ -17,7 +17,7 @@ import type { Arbiter, Cluster } from '../config/cluster.js';
 import { readClusterKeys } from '../config/key.js';
 import type { TieBreakerAddress } from '../config/values/tie-breaker-address.js';
 import type { ArbiterRecord } from '../core/membership/arbiter/arbiter-record.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter/arbiter.js';
 import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/arbiter/disk-arbiter.js';
 import { ARBITER_VOTER_NAME } from '../core/membership/replication/cluster-state.js';

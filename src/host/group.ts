@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Cluster } from '../config/cluster.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { runTool } from '../../drivers/host-tool.js';
 import type { HostFinding } from './finding.js';
 

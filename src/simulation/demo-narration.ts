@@ -1,6 +1,6 @@
 /** Turns the events and measurements of one step of the demo into plain sentences. */
 import type { OwnershipInterval, ClientProbeReport } from '../../drivers/lab.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { pluralize } from '../render/text/words.js';
 import type { TimelineLine } from './report.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';

@@ -2,7 +2,7 @@
  * Implements `baton demo`, which runs the scenario `demo` and reports it step by step. It uses the real kernel when run
  * as root, and the simulator otherwise.
  */
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import type { DemoStep } from './demo-narration.js';
 import { runScenario } from './scenario-run.js';
 import { withoutStartupDowntime } from './expectations.js';

@@ -6,7 +6,7 @@
  * After the last fault of a scenario, a default deadline says nothing about the outcome, so they are also judged at its end.
  */
 import { withinMsOf, type Expectation } from '../../drivers/scenario/scenario.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { checkExpectation, type ExpectationContext, type ExpectationPeriod } from './expectations.js';
 
 /** On the kernel, a busy host can delay a reply at the very moment at which a condition is judged again. */

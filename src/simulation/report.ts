@@ -3,7 +3,7 @@
  * the verdict.
  */
 import type { OwnershipInterval, ScenarioTestEnvironment, SplitBrainInterval } from '../../drivers/lab.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import type { JournalEntry } from '../core/status.js';
 import { packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';

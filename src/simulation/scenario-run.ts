@@ -6,7 +6,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import {
   checkAlwaysConditions,

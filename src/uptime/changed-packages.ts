@@ -7,7 +7,8 @@
  */
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { Action } from '../core/action.js';
-import type { Input, Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
+import type { Input } from '../core/input.js';
 import type { Node } from '../core/node.js';
 
 export class ChangedPackageTracker {

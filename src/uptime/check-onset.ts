@@ -2,7 +2,7 @@
 import type { Package } from '../config/cluster.js';
 import { reportedCheckOnset } from '../core/health/checks/check-onset.js';
 import type { ReportedCheckOnset } from '../core/health/state.js';
-import type { Ms } from '../core/input.js';
+import type { Ms } from '../core/base/time.js';
 import type { Node } from '../core/node.js';
 
 /** Returns the first attempt of the check whose result on that node has just changed to `passes`, or null if it is not known. */

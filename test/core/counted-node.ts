@@ -1,6 +1,7 @@
 /** Measures the work of the state machine as the number of reads from its state, because timing is unreliable. */
 import type { Action } from '../../src/core/action.js';
-import type { Input, Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
+import type { Input } from '../../src/core/input.js';
 import type { Node, NodeOptions } from '../../src/core/node.js';
 
 export interface CountedStep {

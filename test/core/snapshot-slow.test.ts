@@ -7,7 +7,8 @@ import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Action } from '../../src/core/action.js';
 import { runScenario } from '../../src/simulation/scenario-run.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';
-import type { Input, Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
+import type { Input } from '../../src/core/input.js';
 import type * as NodeFile from '../../src/core/node.js';
 import type { NodeOptions, NodeState } from '../../src/core/node.js';
 

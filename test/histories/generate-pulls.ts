@@ -3,7 +3,7 @@
  * costs far more than the pull itself.
  */
 import { Random } from '../../drivers/simulator/random.js';
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import { chance, pick, pickWeighted } from '../../src/simulation/explorer/sampling.js';
 import { nodesOf, SWITCHES, VM_TIMING, type NicName, type Site } from '../matrix/sites.js';
 import { integer } from './generate.js';

@@ -3,7 +3,7 @@
  * about as likely as its absence, and each history takes all its faults from two or three kinds (swarm testing).
  */
 import { Random } from '../../drivers/simulator/random.js';
-import type { Ms } from '../../src/core/input.js';
+import type { Ms } from '../../src/core/base/time.js';
 import { generatePrograms } from '../../src/simulation/explorer/programs.js';
 import { chance, pick, pickWeighted, shuffled } from '../../src/simulation/explorer/sampling.js';
 import { hasTrunk, nodesOf, SWITCHES, VM_TIMING, type NicName, type Site } from '../matrix/sites.js';

@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterCompareAndSwapToken,
   ArbiterRecord,

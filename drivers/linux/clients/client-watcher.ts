@@ -3,7 +3,7 @@
  * The action itself only records the request, so it adds nothing to a failover. Native threads make the system calls.
  */
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import {
   EPHEMERAL_PORT_MIN,
   type PortReading,

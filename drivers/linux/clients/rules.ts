@@ -20,7 +20,7 @@
  * Every element that a packet adds has a timeout, and either belongs to a watched port or is subject to a rate limit.
  * No traffic can therefore fill a set.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import {
   dynamic,
   equal,

@@ -2,7 +2,7 @@
  * Reads the sets of `rules.ts`, and turns them into the traffic of each port since the previous reading. It has its own
  * session and thread, so that a lease renewal never waits for it.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { dumpSetElements } from '../gate/inspection.js';
 import { IPV4, IPV6, type IpFamily } from '../gate/rule-parts.js';
 import { INET_GATE_TABLE } from '../gate/rules.js';

@@ -1,6 +1,6 @@
 /** Finds out which addresses serve UDP, and which UDP flows were active before the relay table began to record them. */
 import { readdir, readFile, readlink } from 'node:fs/promises';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
 import { IP_PROTOCOL, scanTrackedFlows } from '../netlink/conntrack.js';
 import { writeU32 } from '../netlink/host-order.js';

@@ -4,7 +4,7 @@
  * waits for at most one such step.
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
 import { addressKeyOf } from '../connections/connection-key.js';
 import { hasIpvsService } from '../connections/ipvs.js';

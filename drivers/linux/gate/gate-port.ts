@@ -10,7 +10,8 @@
  *          ◀─connections-counted─
  */
 import type { Action } from '../../../src/core/action.js';
-import type { Input, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Input } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
 import type { NetInterface } from '../../../src/core/takeover/floating/floating-interfaces.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';

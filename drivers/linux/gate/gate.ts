@@ -8,7 +8,7 @@
  *   netlink worker ──real server addresses──▶
  */
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from './gate-port.js';

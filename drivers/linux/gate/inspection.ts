@@ -1,5 +1,5 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { belongsToClientRules } from '../clients/rules.js';
 import {
   decodeChain,

@@ -3,7 +3,7 @@
  * takes the rtnl lock for these values. It has no timer and its socket wakes nobody: all work is done during the
  * worker's periodic poll. The kernel therefore discards a flood of LLDP frames once the socket's small buffer is full.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { DeviceReading, LinkReading, LinksReadInput } from '../../../src/core/io/link-reading.js';
 import { ETHERTYPE_LLDP, NEAREST_BRIDGE_MAC } from '../../../src/core/wire/lldp.js';
 import { MAC_LENGTH, writeMac } from '../../../src/core/wire/mac.js';

@@ -7,7 +7,7 @@
  * failures. The socket remains usable after ENETDOWN and ENOBUFS, although ENOBUFS means that messages were lost.
  */
 import { constants, endianness } from 'node:os';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { nativeAddon } from './addon.js';
 
 export interface NativeSocket {

@@ -2,7 +2,7 @@
  * Performs `receive-path-tests`. A packet socket gets a frame whatever the host's firewall and reverse path filter do
  * with it afterward. The sockets exist only during a test, because the kernel runs their filters on all IP traffic.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
 import { PATH_TEST_HEAD_BYTES, PATH_TEST_IP } from '../../../src/core/wire/path-test.js';
 import type { NicRegistry } from '../interfaces/nics.js';

@@ -1,5 +1,5 @@
 /** Tracks the addresses to which the host's firewall keeps refusing heartbeats. */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
 
 /** A firewall that is being reloaded refuses packets for a shorter time. */

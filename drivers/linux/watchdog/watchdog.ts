@@ -5,7 +5,7 @@
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import type { WatchdogAction } from '../../../src/core/action.js';
 import type { Cluster } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { setWatchdogTimeout, watchdogSupport } from '../native/syscalls.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { findWatchdogDefect, readWatchdogTraits } from './watchdog-traits.js';

@@ -7,7 +7,7 @@ import type {
   ArbiterRequest,
   ArbiterRegisterResponse,
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { ETCD_PORT, type ArbiterCall, type ArbiterReply } from './arbiter.js';
 import type { Host } from '../host/host.js';
 

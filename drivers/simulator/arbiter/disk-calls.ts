@@ -3,7 +3,7 @@
  * that times out is abandoned, but its I/O continues. No other I/O starts until that I/O ends, even after a restart of
  * the daemon.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRequest,

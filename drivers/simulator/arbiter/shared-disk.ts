@@ -11,7 +11,7 @@ import type {
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
 import { compareVersions, type ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';
 

@@ -8,7 +8,7 @@ import { decodeArp, isGratuitousArp } from '../../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
 import { decodeNdp } from '../../../src/core/wire/ndp.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../../lab.js';
 import type { ClientLoad } from './client-load.js';
 import { PeriodicRequester } from './periodic-requester.js';

@@ -1,6 +1,6 @@
 /** Simulates the requests that a client sends to the ports of the addresses that it pings. */
 import type { Package } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';

@@ -6,7 +6,8 @@
  */
 import type { Timing } from '../../../src/config/cluster.js';
 import type { Action } from '../../../src/core/action.js';
-import type { GateOutcome, Input, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { GateOutcome, Input } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
 import { leaseMs } from '../../../src/core/membership/leases/lease-duration.js';
 import {

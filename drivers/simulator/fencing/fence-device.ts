@@ -3,7 +3,7 @@
  * shared disks.
  */
 import type { Scenario } from '../../scenario/scenario.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { Cable } from '../network/cable.js';
 import type { Bridge, Port } from '../network/bridge.js';
 import type { Daemon } from '../daemon/daemon.js';

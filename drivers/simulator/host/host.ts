@@ -5,7 +5,7 @@
 import { decodeEchoFrame, encodeEchoFrame } from '../../../src/core/wire/icmp-echo.js';
 import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import { Cable, type CableEnd } from '../network/cable.js';
 import { SimulatedFirewallGate } from '../kernel/gate.js';

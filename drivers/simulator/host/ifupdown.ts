@@ -3,7 +3,7 @@
  * between their steps, and `ifup` gives up if one of its addresses is already on the interface.
  */
 import type { NodeNet } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import type { Host } from './host.js';

@@ -7,7 +7,8 @@
 import type { KeeperAction, RunProgramAction } from '../../../src/core/action.js';
 import type { PackageProgram } from '../../../src/config/cluster.js';
 import type { ProgramFault } from '../../scenario/fault.js';
-import type { KeeperInput, Ms, ProgramRun } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { KeeperInput, ProgramRun } from '../../../src/core/input.js';
 import { OCF_EXIT_CODE } from '../../../src/core/placement/ocf.js';
 import { programTimeoutMs } from '../../../src/core/placement/programs.js';
 import { hasMonitorPassed } from '../../../src/core/takeover/program/result.js';

@@ -3,7 +3,7 @@
  * a single one.
  */
 import type { CheckTarget } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { Nic } from '../kernel/nic.js';
 import type { ServiceAnswer } from '../wire.js';
 

@@ -3,7 +3,8 @@
  * net/ipv6/addrconf.c).
  */
 import { samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
-import type { Address, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Address } from '../../../src/core/input.js';
 import type { HostClock } from '../host/host-clock.js';
 import type { NeighbourTable } from './neighbours.js';
 import { IFA_F, type Nic } from './nic.js';

@@ -1,6 +1,6 @@
 /** Counts what clients get from each port of a host's virtual IPs, as `drivers/linux/clients` does with nftables. */
 import type { Package } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../../src/core/io/probe-io.js';
 import type { Host } from '../host/host.js';
 import { packagesByAddress, serviceOnPort } from '../clients/service-ports.js';

@@ -5,7 +5,7 @@
  */
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
 import { formatIp, readIpv4 } from '../../../src/core/wire/ip.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import type { Timer } from '../clock.js';
 import { SimulatedRelayRules } from './gate-relays.js';

@@ -5,7 +5,8 @@
  */
 import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
-import type { LagPort, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { LagPort } from '../../../src/core/input.js';
 import { chooseMember } from '../network/aggregate.js';
 import type { Cable, CableEnd } from '../network/cable.js';
 import { IFA_F, type LagKind, type Nic } from './nic.js';

@@ -20,7 +20,7 @@ import {
   type NeighborAdvertisement,
   type NeighborSolicitation,
 } from '../../../src/core/wire/ndp.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { Timer } from '../clock.js';
 import type { Nic } from './nic.js';
 import type { Random } from '../random.js';

@@ -4,7 +4,8 @@
  */
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac, readMac } from '../../../src/core/wire/mac.js';
-import type { Address, LagPort, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Address, LagPort } from '../../../src/core/input.js';
 import type { Cable, CableEnd } from '../network/cable.js';
 import type { SimulatedFirewallGate } from './gate.js';
 import { frameLength } from '../network/port-filters.js';

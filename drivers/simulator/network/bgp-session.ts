@@ -3,7 +3,7 @@
  * keeps advertising an address while batond hangs. An echo from the router stands for the keepalives of BGP and BFD.
  * It ignores random loss.
  */
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
 import type { Timer } from '../clock.js';
 import type { Host } from '../host/host.js';

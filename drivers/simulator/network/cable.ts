@@ -4,7 +4,7 @@
  */
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { POLL_LENGTH_MAX } from '../../../src/core/wire/poll.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { SMALL_FRAME_MAX_BYTES } from '../../scenario/fault.js';
 import { frameLength, hasForeignSource } from './port-filters.js';
 import type { Random } from '../random.js';

@@ -3,7 +3,8 @@
  * framing as on a real line. The line can be cut or noisy, and an adapter can be unplugged.
  */
 import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
-import type { Input, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Input } from '../../../src/core/input.js';
 import type { Host } from '../host/host.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';

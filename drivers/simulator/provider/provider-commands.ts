@@ -2,7 +2,8 @@
  * Simulates the claim and holder commands of provider addresses for one run of a daemon. A command calls the simulated
  * provider's API through the router, and keeps trying while the node cannot reach it.
  */
-import type { AgentOutcome, Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { AgentOutcome } from '../../../src/core/input.js';
 import type { AgentChannel, AgentExitedInput, FenceAgentAction, RunFenceAgentAction } from '../../agent/agent-port.js';
 import type { Host } from '../host/host.js';
 import type { SimulatedProvider } from './provider.js';

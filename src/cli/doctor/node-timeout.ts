@@ -4,7 +4,7 @@ import type { Timing } from '../../config/cluster.js';
 import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
 import { longestPauseMs } from '../../core/health/heartbeats/peer.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { tolerantNodeTimeoutMs } from '../../core/membership/leases/lease-duration.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

@@ -9,7 +9,7 @@ import type Raw from 'raw-socket';
 import type { Socket } from 'raw-socket';
 import { checksum } from '../../core/wire/checksum.js';
 import { ipFamily } from '../../core/wire/ip.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { ECHO_INTERVAL_MS, ECHO_TIMEOUT_MS, type Pinger, type EchoReplies, type EchoRequests } from './pinger.js';
 
 const FAMILIES = {

@@ -10,7 +10,7 @@ import {
 } from '../../simulation/demo-narration.js';
 import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';
 import type { ScenarioLayout } from '../../render/charts/site-layout.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { scenarioVerdictText } from './scenario-text.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable, type TableColumn } from '../../render/text/table.js';

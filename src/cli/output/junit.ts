@@ -1,6 +1,6 @@
 /** Formats test results as JUnit XML for CI servers. */
 import { XMLBuilder } from 'fast-xml-parser';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 export interface TestSuite {
   name: string;

@@ -9,7 +9,7 @@ import {
   type LinkHistory,
   type LinkHistoryPoint,
 } from '../../client/link-history.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { isTargetPath } from '../../render/measured-paths.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatLatency, formatLoss } from '../../render/text/link-words.js';

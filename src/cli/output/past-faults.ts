@@ -2,7 +2,7 @@
 import { HOUR_MS, mergePoints, MINUTE_MS, type LinkHistory, type LinkHistoryPoint } from '../../client/link-history.js';
 import { locateFaults } from '../../core/health/quality/locate.js';
 import { isToTarget, type Path } from '../../core/health/quality/suspects.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { FaultPlace } from '../../core/reporting/link-status.js';
 import { formatLoss } from '../../render/text/link-words.js';
 import { abbreviateList, formatTimeSpan, pluralize } from '../../render/text/words.js';

@@ -4,7 +4,7 @@ import { describeClockAlignment } from '../../simulation/replay/clock.js';
 import { describeReplayLimitations, secondsText } from '../../simulation/replay/wording.js';
 import type { ReplayedRecording, ReplayedEventLogEntry, ReplayReport } from '../../simulation/replay/replay.js';
 import { eventSentence } from '../../render/events/sentence.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Colorizer } from '../../render/text/colors.js';
 
 /** Formats one line of the timeline. With `explain`, it adds the evidence that led to the state change. */

@@ -4,7 +4,7 @@ import { eventSentence } from '../../render/events/sentence.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { PackageDowntime } from '../../simulation/downtime/downtime.js';
 import { formatMilliseconds } from '../../simulation/downtime/wording.js';
 

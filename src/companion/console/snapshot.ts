@@ -13,7 +13,7 @@ import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
 import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import type { NodeLogEntry } from '../../render/charts/node-history.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */

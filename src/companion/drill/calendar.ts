@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import type { DrillPlan } from '../../config/model/drill-plan.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 const HOUR_MS: Ms = 3_600_000;
 /** In every time zone, each hour starts at a multiple of a quarter hour. */

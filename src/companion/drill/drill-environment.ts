@@ -4,7 +4,7 @@ import type { Control } from '../../client/control.js';
 import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { readUptimeLog, type UptimeLogEntry } from '../../uptime/uptime-file.js';
 import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';

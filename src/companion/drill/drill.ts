@@ -5,7 +5,7 @@
  */
 import type { Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { logInterruptedDrillAsFailed, findUnfinishedDrill } from './unfinished-drills.js';
 import {

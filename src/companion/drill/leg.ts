@@ -3,7 +3,7 @@
  * `service` entries.
  */
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { phaseStartTime, isOutagePhase, isAvailabilityChangeEntry, roundToTenthMs } from '../../uptime/service.js';
 import { nodeRunningPackage, findPackageStatus } from './blockers.js';
 import type { DrillEnvironment } from './drill-environment.js';

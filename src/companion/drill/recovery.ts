@@ -5,7 +5,7 @@
  * successfully.
  */
 import { causeTraits } from '../../core/reporting/placement-causes.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { PackageStatus } from '../../core/status.js';
 import { findPackageStatus } from './blockers.js';
 import type { DrillEnvironment } from './drill-environment.js';

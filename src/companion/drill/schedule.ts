@@ -7,7 +7,7 @@
  */
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { Cluster, Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { isAvailabilityChangeEntry } from '../../uptime/service.js';
 import { splitIntoDaemonRuns } from '../../uptime/timeline.js';
 import { DrillCalendar } from './calendar.js';

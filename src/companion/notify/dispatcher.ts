@@ -8,7 +8,7 @@ import { pluralize } from '../../render/text/words.js';
 import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Package } from '../../config/cluster.js';
 import { isDeepEqual } from '../../core/base/equality.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { tracksAlerts } from '../../config/model/notification.js';
 import { COMPANION_SHUTDOWN_TIMEOUT_MS } from '../protocol.js';
 import type { CompanionContext } from '../service.js';

@@ -3,7 +3,7 @@
  * related warnings share one. Grouping may delay a problem, but never hides one that lasts. Times are wall clock times.
  */
 import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Condition } from './conditions.js';

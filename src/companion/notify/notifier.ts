@@ -5,7 +5,7 @@
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findArrival, type SeenPlacements } from './arrival.js';
 import { reviewBacklog } from './backlog.js';

@@ -5,7 +5,7 @@ import type { NotifyDestination, Notification } from '../../config/model/notific
 import { parseServerUrl } from '../../config/values/server-url.js';
 import { receiverSecrets } from '../../config/redaction/secrets.js';
 import { backOffDelayMs } from '../../core/base/back-off.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
 import { truncateText, type NotificationMessage } from './message.js';
 import {

@@ -4,7 +4,7 @@
  */
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { packageVersion } from '../../config/version.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
 import { hasNodeAlarm, isOutageOver, networksDown, type OutageProof } from '../../render/alarm/service-state.js';

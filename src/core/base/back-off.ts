@@ -1,5 +1,5 @@
 /** Computes every delay that doubles: before a retry, before a repair, and before a node or an interface is used again. */
-import type { Ms } from '../input.js';
+import type { Ms } from './time.js';
 
 const TIMES_UNTIL_ALARM = 3;
 const HOLD_FIRST: Ms = 1000;

@@ -4,7 +4,7 @@
  * inputs as they arrive, and evaluates once for a whole batch. Only the interval depends on the size of the cluster.
  */
 import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../input.js';
+import type { Ms } from './time.js';
 
 /** Evaluating ten packages takes roughly a tenth of this time, which leaves the engine free to renew its lease. */
 const INTERVAL_PER_TEN_PACKAGES_MS: Ms = 3;

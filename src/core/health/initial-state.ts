@@ -3,7 +3,7 @@
  * everything is unverified.
  */
 import { clusterNameHash } from '../wire/poll.js';
-import type { Ms } from '../input.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { bridgedNetName, nicsOnBridgedNet } from './poller/bridged.js';
 import { initialChecksState } from './checks/check.js';
@@ -12,7 +12,7 @@ import { initialKeyState } from './sessions/keys.js';
 import { initialPeers } from './heartbeats/peer.js';
 import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poller/poll-schedule.js';
 import { initialSerialState } from './heartbeats/serial.js';
-import { FAR_FUTURE, NEVER, nicKey, type HealthState } from './state.js';
+import { nicKey, type HealthState } from './state.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
 import { fullPollIntervalMs } from './poller/window.js';
 

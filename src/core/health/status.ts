@@ -4,7 +4,7 @@ import { bondStatus } from './bonds/bond.js';
 import { failbackHeldUntil, isAvoidedForLoss } from './interfaces/verdict.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
-import type { Ms } from '../input.js';
+import { NEVER, type Ms } from '../base/time.js';
 import type { PathTableStatus } from '../reporting/link-status.js';
 import type {
   Alarm,
@@ -28,7 +28,7 @@ import { linkQualityStatus } from './quality/quality.js';
 import { withoutStartingPeers } from './quality/starting-peers.js';
 import { buildPathTable, describeTable } from './quality/table.js';
 import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
-import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
+import type { HealthState, HealthContextWithoutActions } from './state.js';
 import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
 import { isProbablyCutOff } from './targets/reach.js';

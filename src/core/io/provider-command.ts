@@ -4,7 +4,8 @@
  */
 import type { ProviderAddress } from '../../config/model/provider-address.js';
 import type { RunAgentOptions } from '../action.js';
-import type { AgentOutcome, Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
+import type { AgentOutcome } from '../input.js';
 import { lastOutputLineAsErrorSuffix } from '../reporting/journal.js';
 import { secretsInCommand } from '../configured/secret.js';
 import type { Wording } from '../reporting/wording.js';

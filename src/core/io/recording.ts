@@ -5,7 +5,8 @@
  * event log byte for byte.
  */
 import type { Cluster } from '../../config/cluster.js';
-import type { Input, Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
+import type { Input } from '../input.js';
 import type { NodeState } from '../node.js';
 import type { RunningConfig } from '../configured/revision.js';
 import type { JournalEntry } from '../status.js';

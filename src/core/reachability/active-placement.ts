@@ -1,7 +1,6 @@
 /** Determines where a package should be reachable now, and which nodes can observe it from outside. */
 import { isNetUp } from '../health/health.js';
-import { FAR_FUTURE } from '../health/state.js';
-import type { Ms } from '../input.js';
+import { FAR_FUTURE, type Ms } from '../base/time.js';
 import { compareVersions } from '../membership/replication/cluster-state.js';
 import { storedClusterState } from '../membership/membership.js';
 import { forwardingMs } from '../io/relay.js';

@@ -7,8 +7,7 @@
  * client is answered there or, where clients are not counted, if the check also fails on the active node.
  */
 import type { CheckTarget } from '../../config/cluster.js';
-import { NEVER } from '../health/state.js';
-import type { Ms } from '../input.js';
+import { NEVER, type Ms } from '../base/time.js';
 import type { ServicePort } from '../io/probe-io.js';
 import { observersOf } from './active-placement.js';
 import {

@@ -2,7 +2,7 @@
 import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
 import { clientNetsByPackage } from '../configured/client-nets.js';
 import { memoizeByObject } from '../base/computed-once.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { ServicePort } from '../io/probe-io.js';
 import { pingTargetsOf } from '../configured/routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';

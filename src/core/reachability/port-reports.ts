@@ -5,7 +5,7 @@
 import { isDeepEqual } from '../base/equality.js';
 import { setRecurringPart } from '../health/health.js';
 import { countDroppedInput } from '../health/state.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { PART_KIND } from '../wire/part.js';
 import { decodePortReport, encodePortReport, type PortReportEntry } from '../wire/port-report.js';
 import { requestRound } from './attempts.js';

@@ -5,9 +5,8 @@
  */
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
-import { NEVER } from '../health/state.js';
+import { NEVER, type Ms } from '../base/time.js';
 import { isMovableAddress } from '../io/movable-address.js';
-import type { Ms } from '../input.js';
 import { ipFamily, samePrefix } from '../wire/ip.js';
 import type { NodeEnvironment } from '../environment.js';
 import { announceAgain, recordMiss, recordSuccess, setResult, takeWithinRateLimit } from './attempts.js';

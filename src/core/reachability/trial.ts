@@ -4,8 +4,7 @@
  */
 import type { Package } from '../../config/cluster.js';
 import { nextHold } from '../base/avoidance.js';
-import { NEVER } from '../health/state.js';
-import type { Ms } from '../input.js';
+import { NEVER, type Ms } from '../base/time.js';
 import { storedClusterState, placementReasons } from '../membership/membership.js';
 import { necessityOfMove, whatStillAnswers } from './move-necessity.js';
 import type { PortState } from './port-state.js';

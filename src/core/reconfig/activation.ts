@@ -10,7 +10,7 @@ import { isDeepEqual } from '../base/equality.js';
 import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
 import { setRecurringPart, sendToPeer } from '../health/health.js';
 import { PART_KIND } from '../wire/part.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../reporting/journal.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/membership.js';

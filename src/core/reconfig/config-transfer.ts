@@ -9,7 +9,8 @@ import type { Action } from '../action.js';
 import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
 import { retainEntries } from '../configured/removed-names.js';
 import { sendToPeer } from '../health/health.js';
-import type { Input, Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
+import type { Input } from '../input.js';
 import type { ConfigReadResult, ConfigTextId } from '../configured/revision.js';
 import { resendIntervalMs, sendTransferMessage, type ReconfigContext, type CachedConfigText } from './state.js';
 

@@ -5,7 +5,7 @@
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import { peerInfo } from '../health/health.js';
 import type { ClusterConfigValidation, Draft } from '../configured/revision.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { loadConfigText } from './config-transfer.js';
 import { isNodeReachable, type PassedDraft, type ReconfigContext } from './state.js';
 import { advanceValidation, beginValidation, listValidationProblems } from './validation.js';

@@ -4,7 +4,7 @@
  * coordinator.
  */
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import {
   revisionNumber,

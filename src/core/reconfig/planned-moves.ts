@@ -3,7 +3,7 @@
  * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
  */
 import { causeTraits } from '../reporting/placement-causes.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/replication/reasons.js';
 import { isPackageRunningOnOwner } from './proposal.js';

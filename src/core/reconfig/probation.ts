@@ -7,7 +7,7 @@
  *                      └─not healthy within 10 s──▶ rolled back
  */
 import { isDeepEqual } from '../base/equality.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { logEvent, raiseAlarm } from '../reporting/journal.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';
 import {

@@ -13,7 +13,8 @@ import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } 
 import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import { decodeRevisionReport } from '../wire/revision-report.js';
 import { retainEntries } from '../configured/removed-names.js';
-import { isNicTrafficInput, type Input, type Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
+import { isNicTrafficInput, type Input } from '../input.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/membership.js';
 import { isSwitchingToQuorum } from '../membership/voters/quorum-switch.js';

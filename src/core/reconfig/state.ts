@@ -5,7 +5,7 @@ import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/trans
 import type { RevisionReport } from '../wire/revision-report.js';
 import { peerInfo, sendToPeer } from '../health/health.js';
 import type { HealthState } from '../health/state.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { MembershipState } from '../membership/membership.js';
 import { otherNodeNames } from '../membership/state.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';

@@ -4,7 +4,7 @@
  */
 import type { AlarmName, Cause } from './cause.js';
 import type { Action } from '../action.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from '../status.js';
 import { type AlarmFacts } from './alarm.js';
 import type { NodeEnvironment } from '../environment.js';

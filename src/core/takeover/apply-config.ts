@@ -9,7 +9,7 @@ import type { Cluster, NodeNet } from '../../config/cluster.js';
 import { isDeepEqual } from '../base/equality.js';
 import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
 import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import { addressesBlockedByConfigChange } from '../membership/leases/lease-config.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';

@@ -7,7 +7,7 @@ import type { Package } from '../../config/cluster.js';
 import type { HeartbeatPart } from '../wire/part.js';
 import type { UnplannedFailure } from '../health/checks/check-failure.js';
 import type { NicHealthVerdict } from '../health/interfaces/nic-state.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { ClusterState, StateVersion } from '../membership/replication/cluster-state.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { TakeoverState } from './state.js';

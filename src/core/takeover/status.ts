@@ -5,7 +5,7 @@
 import type { LocalServiceFacts } from '../reporting/availability.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import type {
   Alarm,

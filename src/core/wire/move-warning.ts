@@ -2,7 +2,7 @@
  * Encodes the JSON messages that nodes exchange to warn listening programs before a planned move (heartbeat part
  * `warning`).
  */
-import type { Ms } from '../input.js';
+import type { Ms } from '../base/time.js';
 import { PLANNED_MOVE_KINDS, LISTENER_TIMEOUT_MAX_MS, type MoveOrder } from '../request.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

@@ -6,7 +6,7 @@ import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/conn
 import { hasIpvsService } from '../../../drivers/linux/connections/ipvs.js';
 import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
 import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/connections/tcp-counters.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ResetPackage } from './reset-conditions.js';
 import { forEachInTurns } from './in-turns.js';
 import { SHARED_CONNECTIONS_MAX } from './list-datagram.js';

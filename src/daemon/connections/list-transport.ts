@@ -1,5 +1,5 @@
 /** Exchanges the pages of connection lists with the other nodes, at a limited rate. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { findPackage } from '../../core/base/lookup.js';
 import type { Node } from '../../core/node.js';
 import { LIST_DATAGRAM, type ListPage } from './list-datagram.js';

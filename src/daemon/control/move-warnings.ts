@@ -3,7 +3,8 @@
  * package (`placement/planned-moves/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
  */
 import type { MoveNotification } from '../../client/protocol.js';
-import type { MoveListenerInput, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { MoveListenerInput } from '../../core/input.js';
 import type { PlannedMoveNotice } from '../../core/request.js';
 
 interface Listener {

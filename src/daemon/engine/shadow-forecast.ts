@@ -7,7 +7,7 @@ import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { JournalEntry } from '../../core/status.js';
 import { batonExecutablePath } from '../../config/version.js';
 import { toolOutput } from '../../../drivers/host-tool.js';

@@ -2,7 +2,7 @@
 import type { Cluster, Package } from '../../config/cluster.js';
 import { hooksOnNode, type Hook, type HookState } from '../../config/model/hook.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { findPackage } from '../../core/base/lookup.js';
 import { isJobServing } from '../../core/takeover/floating/job.js';
 import { currentHookState, isPresentOnHost, type CausedState, type ObservedNode } from './hook-state.js';

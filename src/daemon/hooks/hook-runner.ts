@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { Hook, HookState } from '../../config/model/hook.js';
 import { secretArguments } from '../../config/redaction/secrets.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { HookTransition } from './hook-observer.js';

@@ -10,7 +10,7 @@ import {
   type LinkHistoryPoint,
   type LinkHistoryQuery,
 } from '../../client/link-history.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { pathKey } from '../../render/measured-paths.js';
 import { Period } from './periods.js';
 import { decodeRecord, rounded, timeOfRecord, type PathPoint } from './record.js';

@@ -7,7 +7,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { JournalEntry } from '../../core/status.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 import { UptimeLog } from './uptime-log.js';

@@ -8,7 +8,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
 import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 
 const RETRY_AFTER_MS: Ms = 5000;

@@ -14,7 +14,7 @@ import {
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { readFailureReason } from '../../config/reading/bounded-file.js';
 import type { TieBreakerCredentials } from '../../config/tie-breaker-credentials.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { Admission } from './admission.js';
 import { StartupError } from '../../host/startup-error.js';
 import { RECORD_FILE_NAME, RegisterStore } from './store.js';

@@ -6,7 +6,7 @@ import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 import { commandOfCheck } from '../../core/configured/check-kinds.js';

@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Package, PackageProgram } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { shellWord } from '../../config/shell-quote.js';

@@ -10,7 +10,7 @@ import { KeyError, keyId, readClusterKeys } from '../../config/key.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../config/values/tie-breaker-address.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ArbiterFinding } from './arbiter-finding.js';
 
 const ANSWERS_WITHIN_MS: Ms = 3000;

@@ -3,7 +3,7 @@
  * peers and alarms.
  */
 import { nicStateLabel, nodeStateLabel } from '../events/states.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ScenarioLayout } from './site-layout.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from './node-history.js';
 import { LaneSegmentBuilder, type TimelineLane, type LaneGroup } from './lane.js';

@@ -1,5 +1,5 @@
 /** Computes with sets of periods. A period includes its start, but not its end. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 export interface Period {
   fromMs: Ms;

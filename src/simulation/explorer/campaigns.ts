@@ -3,7 +3,7 @@
  * power cut or a series of rack failures.
  */
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';

@@ -3,7 +3,7 @@
  * other passes.
  */
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { faultAt, type Injection } from './injection.js';
 import { pick, randomDuration } from './sampling.js';
 import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Violation } from '../report.js';
 import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scenario/floating.js';
 import { findConvergenceProblems } from '../invariant/convergence.js';

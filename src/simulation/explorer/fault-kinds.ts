@@ -1,6 +1,6 @@
 /** Defines the kinds of individual faults that the explorer injects, and the fraction of seeds that include each kind. */
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import { generateProgramFault } from './programs.js';
 import type { GeneratedCluster } from './topology.js';

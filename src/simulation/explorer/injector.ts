@@ -3,7 +3,7 @@
  * records what was actually done.
  */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { MembershipState } from '../../core/membership/membership.js';
 import { formatOperatorCommand } from '../../../drivers/scenario/operate.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';

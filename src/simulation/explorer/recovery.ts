@@ -5,7 +5,7 @@
 import type { Cluster } from '../../config/cluster.js';
 import { paceOf } from '../../core/health/quality/pace.js';
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { chance, shuffled } from './sampling.js';
 import type { Injection } from './injection.js';
 import type { VoterHistory } from '../invariant/voter-history.js';

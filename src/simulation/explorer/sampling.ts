@@ -1,6 +1,6 @@
 /** Provides random sampling functions on top of the seeded PRNG. */
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 export function chance(random: Random, probability: number): boolean {
   return random.unit() < probability;

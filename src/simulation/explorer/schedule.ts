@@ -3,7 +3,7 @@
  * its own pace.
  */
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Injection } from './injection.js';
 import { MULTI_NODE_FAULT_SEQUENCES } from './campaigns.js';
 import { chance, pick, randomDuration } from './sampling.js';

@@ -1,6 +1,6 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ClusterState, OperatorOverrides } from '../../core/membership/replication/cluster-state.js';
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';

@@ -1,6 +1,6 @@
 /** Restates the documented rules of flap damping, so that the invariants do not have to trust src/core/placement/policies/damping.ts. */
 import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import type { NodeEvent } from './invariant.js';
 

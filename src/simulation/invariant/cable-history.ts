@@ -2,7 +2,7 @@
 import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 export interface NodeNic {
   node: string;

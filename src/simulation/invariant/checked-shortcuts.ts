@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Action } from '../../core/action.js';
-import { isNicTrafficInput, type Input, type Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import { isNicTrafficInput, type Input } from '../../core/input.js';
 import { Node, type NodeState } from '../../core/node.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';

@@ -10,7 +10,7 @@ import type { TriedPort } from '../../../drivers/simulator/clients/port-client.j
 import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/clients/service-ports.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { actualServiceState } from './checked-service.js';

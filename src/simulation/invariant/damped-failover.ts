@@ -1,4 +1,5 @@
-import type { Input, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input } from '../../core/input.js';
 import { sourceNodeOfRevertibleMove } from '../../core/membership/membership.js';
 import type { Node } from '../../core/node.js';
 import {

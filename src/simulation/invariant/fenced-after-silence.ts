@@ -1,5 +1,6 @@
 import type { Action } from '../../core/action.js';
-import type { Input, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { fenceTarget } from './fenced-nodes.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -1,6 +1,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
-import type { Input, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant, InvariantName, NodeEvent } from './invariant.js';
 import { ARBITER } from './voter-conditions.js';
 import type { ForcedQuorum, VoterHistory } from './voter-history.js';

@@ -1,5 +1,6 @@
 import type { Cluster } from '../../config/cluster.js';
-import type { Input, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input } from '../../core/input.js';
 import { TEST_WRITE_ID } from '../../core/membership/peers/disk-test.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

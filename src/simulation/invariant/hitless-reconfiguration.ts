@@ -1,6 +1,7 @@
 import type { Action } from '../../core/action.js';
 import { isDeepEqual } from '../../core/base/equality.js';
-import type { Input, Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { floatingAddresses, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

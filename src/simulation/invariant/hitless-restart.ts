@@ -1,6 +1,7 @@
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import { macvlanName } from '../../core/wire/macvlan.js';
-import type { Address, Input, Ms, ProgramRun } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Address, Input, ProgramRun } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import {
   floatingAddressesOfPackage,

@@ -13,7 +13,8 @@ import type { ProviderRequest } from '../../../drivers/simulator/provider/provid
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Address, Input, Ms, Route } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Address, Input, Route } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import type { GateRelay } from '../../core/io/relay.js';
 import type { JournalEntry } from '../../core/status.js';

@@ -3,7 +3,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import { needsNoReply } from '../../core/reachability/port-state.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Node } from '../../core/node.js';
 import { pingTargetsOf } from '../../core/configured/routed.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';

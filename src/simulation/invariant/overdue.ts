@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ClusterFacts } from './invariant.js';
 
 interface Since {

@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { Node } from '../../core/node.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';

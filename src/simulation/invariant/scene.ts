@@ -2,7 +2,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Host } from '../../../drivers/simulator/host/host.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { allInvariants, type InvariantOptions } from './all.js';
 import { ForcedQuorumInvariant } from './forced-quorum.js';
 import { InvariantSet, type ClusterFacts, type ActualHostState, type InvariantName } from './invariant.js';

@@ -2,7 +2,8 @@ import type { SimulatedKeeper } from '../../../drivers/simulator/host/keeper.js'
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../core/action.js';
 import type { Package } from '../../config/cluster.js';
-import type { Input, Ms, ProgramRun } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
+import type { Input, ProgramRun } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { STANDBY_PROGRAM_PROBE_INTERVAL_MS } from '../../core/takeover/program/probing.js';

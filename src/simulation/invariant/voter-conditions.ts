@@ -1,7 +1,7 @@
 /** Tracks, from the injected faults, which voters certainly answer a coordinator, which may, and which cannot. */
 import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ClusterFacts } from './invariant.js';
 import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 

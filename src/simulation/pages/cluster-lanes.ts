@@ -1,5 +1,5 @@
 /** Builds the cluster-wide lanes of the chart: address owners, client outages, the coordinator and the voters. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ScenarioReport } from '../report.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../render/charts/lane.js';

@@ -2,7 +2,7 @@
  * Renders the HTML report of merged recordings: the address owners over time, each node's view, and a zoomed view of
  * each change. Recordings have no client outage data.
  */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { TimelineLine } from '../report.js';
 import { describeEventLogEntry } from '../expectations.js';
 import { describeClockAlignment } from '../replay/clock.js';

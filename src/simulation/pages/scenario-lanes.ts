@@ -1,5 +1,5 @@
 /** Converts a scenario report to chart lanes: first the cluster, then each node. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ScenarioReport } from '../report.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import { findDaemonDowntimePeriods } from './absence.js';

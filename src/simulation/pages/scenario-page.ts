@@ -2,7 +2,7 @@
  * Renders the HTML report of a scenario run: the topology with its faults, the address owners over time, each step with
  * its downtime, and the timeline.
  */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
 import { conditionLists } from '../run-conditions.js';
 import { renderChart } from '../../render/charts/chart.js';

@@ -3,7 +3,7 @@
  * it.
  */
 import { isEventUsedFor } from '../../core/event-catalog.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { renderChart } from '../../render/charts/chart.js';
 import type { ChartLanes } from './scenario-lanes.js';
 import type { TimelineLane } from '../../render/charts/lane.js';

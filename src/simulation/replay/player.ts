@@ -5,7 +5,7 @@
  */
 import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/io/recording.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { Cipher, HmacFunction } from '../../core/wire/crypto.js';

@@ -4,7 +4,7 @@ import type { Action } from '../../core/action.js';
 import type { RecordedInput } from '../../core/io/recording.js';
 import { floatingAddressIds } from '../../core/takeover/floating/floating-address.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { GateRelay } from '../../core/io/relay.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { withoutZone } from '../../core/wire/ip.js';

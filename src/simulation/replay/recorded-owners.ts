@@ -3,7 +3,7 @@
  * nftables rules let the traffic through.
  */
 import type { OwnershipInterval, SplitBrainInterval } from '../../../drivers/lab.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 
 /** The facts from which ownership is derived. */
 interface Scene {

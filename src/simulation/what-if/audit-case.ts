@@ -1,5 +1,5 @@
 /** Simulates the failure of one or two components. The result is one row of the audit. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import type { FailableComponent } from './components.js';
 import { simulateFaults } from './simulation-run.js';

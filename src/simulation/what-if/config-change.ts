@@ -2,7 +2,7 @@
 import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { runScenario } from '../scenario-run.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from './reproduce-state.js';

@@ -10,7 +10,7 @@ import {
   nodeWithAddress,
   nodesHostingArbiter,
 } from '../../core/configured/arbiter-location.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';

@@ -1,5 +1,5 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ScenarioReport } from '../report.js';
 import { sumUpDowntime, totalLength } from '../downtime/downtime.js';

@@ -3,7 +3,7 @@
  * not touch the real cluster.
  */
 import { hasTrait } from '../../core/event-catalog.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { ScenarioReport, TimelineLine } from '../report.js';
 import { validateUserFault, type TimedFault } from './user-faults.js';
 import { SimulationError } from './fault-error.js';

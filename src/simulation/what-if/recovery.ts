@@ -6,7 +6,7 @@ import { isReachabilityFault, parseFault, type Fault, type Scenario } from '../.
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import { eventTraits } from '../../core/event-catalog.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import { programTimeoutMs } from '../../core/placement/programs.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
 import { measureDowntime } from '../downtime/downtime.js';

@@ -4,7 +4,7 @@
  */
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
 import { describeReason } from '../../render/wording/reasons.js';

@@ -1,7 +1,7 @@
 /** Validates the faults that a user enters against the names in the cluster, and translates them to faults in the lab. */
 import { nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import type { Ms } from '../../core/input.js';
+import type { Ms } from '../../core/base/time.js';
 import {
   cableFaultDurationMs,
   isArbiterFault,

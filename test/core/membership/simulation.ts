@@ -10,7 +10,7 @@ import {
   type MembershipMessage,
 } from '../../../src/core/wire/membership-message.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
-import type { Ms } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { Cluster, PackageResource } from '../../../src/config/cluster.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
 import type {

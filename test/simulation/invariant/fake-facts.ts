@@ -9,7 +9,8 @@ import type {
   ActualNicState,
   NodeEvent,
 } from '../../../src/simulation/invariant/invariant.js';
-import type { Address, Input, Ms, Route } from '../../../src/core/input.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Address, Input, Route } from '../../../src/core/input.js';
 import { Node } from '../../../src/core/node.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { KEY_ID, throwingCipher } from '../../no-cipher.js';

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import type { Cluster } from '../../../config/cluster.js';
 import { readClusterKeys } from '../../../config/key.js';
 import { formatTieBreakerAddress } from '../../../config/values/tie-breaker-address.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import type { ArbiterFinding } from '../../../host/quorum/arbiter-finding.js';
 import { checkTieBreaker } from '../../../host/quorum/tie-breaker-readiness.js';
 import { BatonCommand, CommandFailure } from '../../command.js';

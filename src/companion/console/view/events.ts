@@ -3,7 +3,7 @@ import { evidenceText } from '../../../render/text/events-text.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { INITIAL_STATE_CAUSE } from '../../../simulation/replay/initial-events.js';
 import { explainCause } from '../../../render/events/causes.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import type { HistoryEvent } from '../event-history.js';
 import type { TimelineRequest } from '../protocol.js';
 import { timeOfDay, detailRow, statusIcon } from './widgets.js';

@@ -1,7 +1,7 @@
 /** Renders the large and the small chart of one path's round-trip time and loss. */
 import { scaleLinear } from 'd3-scale';
 import { DAY_MS, mergePoints, type LinkHistoryPoint } from '../../../client/link-history.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 import { column, latencyScaleEnd, LOSS_COLORS, periodsOf, smoke, spreadOf, type Period, type Scale } from './smoke.js';

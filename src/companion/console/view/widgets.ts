@@ -1,7 +1,7 @@
 /** Provides the small HTML elements from which the page is built. */
 import { markup, trustedMarkup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import { colorNameForNode, type PaletteColorName } from '../../../render/html/palette.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import type { ConsoleSnapshot, DisplayState } from '../snapshot.js';
 import type { AdminActionRequest } from '../protocol.js';
 

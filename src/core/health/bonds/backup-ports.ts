@@ -4,7 +4,7 @@
  * address there. One that only cannot send is therefore not noticed. Some cards discard frames with their own source address, so
  * a peer's poll that reaches both ports is as good as one of this node.
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 import { ETHERTYPE_POLL, readEtherType } from '../../wire/ethernet.js';
 import { decodePoll, POLL_VERSION } from '../../wire/poll.js';
@@ -13,7 +13,7 @@ import type { BondedNic, NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import { missedFramesThreshold, worstRecordedFrameLossRate } from '../poller/window.js';
 import { acceptedKeys } from '../sessions/keys.js';
-import { NEVER, nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { hasAnsweringPingTarget } from '../targets/target.js';
 import { applyPortFinding } from './port-verdict.js';
 import { portsInRole, type BackupReception, type PortState } from './state.js';

@@ -2,12 +2,12 @@
  * Pings a target through single members of an LACP bond. A member that a peer hears is pinged through too, because it may lead to
  * a switch that connects only the nodes.
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { decodeEchoFrame, encodeEchoFrame, type EchoFrame } from '../../wire/icmp-echo.js';
 import { ipFamily } from '../../wire/ip.js';
 import { MEMBER_PING_ID } from '../../wire/member-poll.js';
 import type { BondedNic } from '../interfaces/nic-state.js';
-import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { isTargetAnswering } from '../targets/contact.js';
 import { linkLocalOf, ownSenderAddress } from '../targets/target-frames.js';
 import { testedMembers } from './member-polls.js';

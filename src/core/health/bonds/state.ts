@@ -2,7 +2,8 @@
 import type { Hold } from '../../base/avoidance.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import type { NodeEnvironment } from '../../environment.js';
-import type { LagPort, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { LagPort } from '../../input.js';
 import type { BondObservation } from '../../io/bond-io.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 

@@ -3,7 +3,7 @@
  * maintenance file or a readiness endpoint fails on purpose, and does so with a prompt answer.
  */
 import type { CheckTarget, HealthCheck, Package } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { HealthCheckState, HealthState } from '../state.js';
 import { commandOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
 

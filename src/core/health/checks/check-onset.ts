@@ -5,11 +5,11 @@
 import { type CheckOnset, decodeCheckOnsets, encodeCheckOnsets } from '../../wire/check-onset.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import { packagesWithChecks } from './check.js';
+import { NEVER } from '../../base/time.js';
 import {
   countDroppedInput,
   type HealthContextWithoutActions,
   type HealthState,
-  NEVER,
   type ReportedCheckOnset,
 } from '../state.js';
 

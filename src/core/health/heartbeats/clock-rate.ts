@@ -6,10 +6,10 @@
  */
 import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../../wire/clock.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';
-import { NEVER, type HealthContext } from '../state.js';
+import type { HealthContext } from '../state.js';
 import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The interval between clock reports to a peer. */

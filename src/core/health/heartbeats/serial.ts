@@ -13,10 +13,11 @@ import { NIC_REPORT_PART_KIND } from '../../wire/nic-report.js';
 import { isConfigTransferPart, PART_KIND, type HeartbeatPart } from '../../wire/part.js';
 import { serialFrameLength } from '../../wire/serial.js';
 import { serialKeyDerivationInfo, encryptSerialHeartbeat, serialHeartbeatLength } from '../../wire/serial-heartbeat.js';
-import type { Input, Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { KeyId } from '../../wire/crypto.js';
-import { countDroppedInput, NEVER, type HealthState, type HealthContext } from '../state.js';
+import { countDroppedInput, type HealthState, type HealthContext } from '../state.js';
 import type { PeerState, SerialState } from './peer-state.js';
 
 /** The name that the serial path has in place of a network name. No configured network may have this name. */

@@ -10,7 +10,8 @@
  * Some NICs update their counters on a timer, such as Broadcom's tg3 once per second, so a counter that does not move
  * between updates is not stalled. The update interval is learned from frames that are received first and counted later.
  */
-import type { NicCounters, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicCounters } from '../../input.js';
 import type { NicState } from './nic-state.js';
 import { recordPacketSample } from './packet-rate.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -5,7 +5,7 @@
  */
 import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Net } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { NicState } from './nic-state.js';
 import type { HealthContext } from '../state.js';

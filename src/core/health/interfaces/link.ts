@@ -2,7 +2,8 @@
  * Tracks the link state that the kernel reports for a NIC: missing, administratively down, or without carrier. Changes
  * take effect immediately.
  */
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import type { NicState, LinkState } from './nic-state.js';
 import { restartWindow } from '../poller/window.js';
 

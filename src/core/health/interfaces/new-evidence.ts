@@ -3,12 +3,12 @@
  * polling, and a repair often causes no missed frame that would start it. Silence is no evidence, and reopens nothing.
  */
 import { isHeld, nextHold } from '../../base/avoidance.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { HealthReason } from '../../status.js';
 import { lastTimeNodeReceivedFromNic } from '../poller/connectivity.js';
 import { enterFullPolling } from '../poller/poller.js';
 import { missedFramesThreshold, pollGraceMs, worstRecordedFrameLossRate } from '../poller/window.js';
-import { NEVER, nicsWithCarrier, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { nicsWithCarrier, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { pingTargetState, targetAnswersElsewhere } from '../targets/target.js';
 import { hasCountedFrameAfter } from './counter.js';
 import { hasPeerWithNetUp } from './nic-index.js';

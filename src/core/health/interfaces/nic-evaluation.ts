@@ -4,7 +4,7 @@
  */
 import type { Cause } from '../../reporting/cause.js';
 import type { Net } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';
 import { steerBond } from '../bonds/steering.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
@@ -15,7 +15,7 @@ import { caveatForLoss } from '../quality/caveat.js';
 import { hasSignOfRepair } from './new-evidence.js';
 import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
 import { diagnoseRoutedNic } from './routed-diagnosis.js';
-import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { nicsWithCarrier, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import { isBonded, type NetState, type NicKey, type NicState } from './nic-state.js';
 import {
   hasAnsweringPingTarget,

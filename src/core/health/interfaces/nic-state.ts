@@ -2,7 +2,8 @@
 import type { BondState } from '../bonds/state.js';
 import type { Hold } from '../../base/avoidance.js';
 import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
-import type { LagPort, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { LagPort } from '../../input.js';
 import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
 import type { LossEstimate } from '../poller/loss-estimate.js';

@@ -3,12 +3,12 @@
  * target, nothing shows which side has the clients, so the alarm leaves the decision to the operator.
  */
 import { clientNetsByPackage } from '../../configured/client-nets.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import { bridgedNetName } from '../poller/bridged.js';
-import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import type { NetState } from './nic-state.js';
 import { isUnexplainedSilence } from './other-hosts.js';
 

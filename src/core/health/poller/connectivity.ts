@@ -5,8 +5,8 @@
  */
 import { AGE_NO_FRAME_RECEIVED } from '../../wire/poll.js';
 import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../../wire/poll-content.js';
-import type { Ms } from '../../input.js';
-import { NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import { nicKey, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/nic-state.js';
 import { reportedPingTargetState } from '../targets/target.js';
 import { updateLossEstimate } from './loss-estimate.js';

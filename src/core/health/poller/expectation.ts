@@ -3,8 +3,8 @@
  * ones.
  */
 import type { PollFrame } from '../../wire/poll-content.js';
-import type { Ms } from '../../input.js';
-import { nicsWithCarrier, FAR_FUTURE, type HealthState, type HealthContextWithoutActions } from '../state.js';
+import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { nicsWithCarrier, type HealthState, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
 import { pollGraceMs } from './window.js';
 

@@ -10,9 +10,9 @@
  * the report that contains it, and it expires after `TURNS_MAX` polls. The margins of a fraction of a poll interval only
  * absorb the jitter between the nodes' timers.
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
-import { NEVER, nicsWithCarrier, nodeOf, type HealthContextWithoutActions } from '../state.js';
+import { nicsWithCarrier, nodeOf, type HealthContextWithoutActions } from '../state.js';
 import { receptionTimesInReport, TURNS_MAX } from './connectivity.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 

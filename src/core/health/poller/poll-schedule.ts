@@ -5,10 +5,10 @@
  *   heartbeats ─┬───────┬───────┬───────┬──
  *   polls      ───┬──────┬──────┬───────┬──   slightly more than `poll` apart, until a heartbeat comes just before one
  */
-import type { Ms } from '../../input.js';
+import { FAR_FUTURE, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { NetState } from '../interfaces/nic-state.js';
-import { FAR_FUTURE, type HealthState, type HealthContextWithoutActions } from '../state.js';
+import type { HealthState, HealthContextWithoutActions } from '../state.js';
 
 /**
  * The number of networks that poll at the same moment. Hundreds of networks are spread over the interval in groups of

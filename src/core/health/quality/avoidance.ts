@@ -12,7 +12,7 @@
  */
 import type { Hold } from '../../base/avoidance.js';
 import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -1,9 +1,9 @@
 /** Logs a dead trunk or switch, which raises no alarm of its own, so that the event log still names it after the repair. */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { logEvent } from '../../reporting/journal.js';
 import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import type { NetState } from '../interfaces/nic-state.js';
-import { NEVER, type HealthContext } from '../state.js';
+import type { HealthContext } from '../state.js';
 import { receptions } from './access.js';
 import { explainTable } from './faults.js';
 import { paceOf } from './pace.js';

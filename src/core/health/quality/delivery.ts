@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
@@ -12,7 +12,7 @@ import { buildConnectivityMatrix, type ConnectivityMatrix } from '../poller/matr
 import { receptionTimesInReport } from '../poller/connectivity.js';
 import { configuredNicNames } from '../interfaces/nic-index.js';
 import type { NetState } from '../interfaces/nic-state.js';
-import { NEVER, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContextWithoutActions } from '../state.js';
 import { fullPollIntervalMs, missedFramesThreshold, worstNetFrameLossRate } from '../poller/window.js';
 import { paceOf } from './pace.js';
 

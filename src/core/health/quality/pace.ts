@@ -1,5 +1,5 @@
 /** Derives the intervals of the loss measurement from `poll`. The figures in the comments are for the default. */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Cluster } from '../../../config/cluster.js';
 

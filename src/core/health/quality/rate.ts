@@ -5,7 +5,7 @@
  *     └──────a burst, which may come again──────▶
  */
 import { nextBackOffMs } from '../../base/back-off.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';

@@ -1,6 +1,7 @@
 /** Admits link probes, and passes them to the measurement of their path. */
 import type { HealthInputDropReason } from '../../reporting/cause.js';
-import type { Input, Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import {
   decodeLinkProbeFrame,
   decodeLinkProbePart,
@@ -11,7 +12,7 @@ import { readMac } from '../../wire/mac.js';
 import { acceptedKeys } from '../sessions/keys.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { isReplayed, markReceived } from '../sessions/replay.js';
-import { countDroppedInput, NEVER, nicKey, type HealthContextWithoutActions } from '../state.js';
+import { countDroppedInput, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';
 import { loadLevels, loadOnPath } from './load.js';
 import { digestTag, limitsOf, rowOfReport } from './matrix.js';

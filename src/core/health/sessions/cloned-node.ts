@@ -16,7 +16,8 @@ import { ipFamily } from '../../wire/ip.js';
 import { unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { PollFrame } from '../../wire/poll-content.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import { NEVER, nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import { NEVER } from '../../base/time.js';
+import { nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 

@@ -2,9 +2,9 @@
  * Raises alarms about heartbeats that come with another key, from another cluster, or from a node with another
  * configuration. Each alarm clears when those heartbeats stop.
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import { NEVER, type HealthContext } from '../state.js';
+import type { HealthContext } from '../state.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import { markPeerIgnored, unmarkPeerIgnored } from './ignored-peers.js';
 

@@ -9,7 +9,8 @@
  */
 import { encodeKeyReport, type KeyReport } from '../../wire/key-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import type { ClusterKeysStatus } from '../../status.js';
 import type { KeyId } from '../../wire/crypto.js';
 import type { NodeEnvironment } from '../../environment.js';

@@ -14,7 +14,8 @@ import type { PollFrame, PollSession } from '../../wire/poll-content.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { advanceReplaySequenceThreshold } from './cloned-node.js';
 import { resetPeerHeartbeatState } from '../heartbeats/peer.js';
-import { NEVER, type HealthState, type HealthContextWithoutActions } from '../state.js';
+import { NEVER } from '../../base/time.js';
+import type { HealthState, HealthContextWithoutActions } from '../state.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
 

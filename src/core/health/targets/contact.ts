@@ -1,9 +1,8 @@
 /** Counts the requests that a ping target has answered or missed, whether they were pings or ARP and NDP requests. */
 import type { NodeEnvironment } from '../../environment.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { updateLossEstimate } from '../poller/loss-estimate.js';
-import { NEVER } from '../state.js';
 import type { PingTargetTracker, TargetContact } from './target-state.js';
 
 /**

@@ -4,7 +4,8 @@
  */
 import { paceOf } from '../quality/pace.js';
 import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
-import { NEVER, type HealthContext } from '../state.js';
+import { NEVER } from '../../base/time.js';
+import type { HealthContext } from '../state.js';
 import type { TargetPath } from './target-path.js';
 
 /** Other requests count from zero. A large ping is no evidence about the target, or about whether the NIC is up. */

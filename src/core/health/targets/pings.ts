@@ -6,9 +6,9 @@
  *      ▲──────── a reply ─────────┘                              │
  *      └─────────────────────────────────────────────────────────┘
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { isUnderTest } from '../quality/witness.js';
-import { NEVER, type HealthContext } from '../state.js';
+import type { HealthContext } from '../state.js';
 import { RESOLVED_WITHIN } from './contact.js';
 import { sendLargePingIfNeeded } from './large-pings.js';
 import { recordSentRequest } from './sent-request.js';

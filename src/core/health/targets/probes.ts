@@ -9,12 +9,13 @@
  *   unowned    an address that no host has, if there is none to borrow or the target's MAC address is unknown
  */
 import type { NodeEnvironment } from '../../environment.js';
-import type { Address, Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { Address } from '../../input.js';
 import { arpRequest } from '../../wire/arp.js';
 import { ipFamily, isLinkLocal, samePrefix, UNSPECIFIED_V4 } from '../../wire/ip.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgesSeveralConfiguredNets } from '../poller/bridged.js';
-import { NEVER, type HealthContext } from '../state.js';
+import type { HealthContext } from '../state.js';
 import { isDormant, isTargetAnswering } from './contact.js';
 import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
 import { recordSentRequest } from './sent-request.js';

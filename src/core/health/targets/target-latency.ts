@@ -1,8 +1,8 @@
 /** Averages the round-trip times of the requests to a ping target. */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { limitsOf } from '../quality/matrix.js';
-import { NEVER, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContextWithoutActions } from '../state.js';
 import type { TargetLatency } from './target-state.js';
 
 const SLOW_MARGIN_MS: Ms = 50;

@@ -11,7 +11,7 @@
  * On a layer 2 network, ARP requests or neighbor solicitations must be lost too, because a busy router may skip any ping.
  */
 import { nextBackOffMs } from '../../base/back-off.js';
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { NicState } from '../interfaces/nic-state.js';
@@ -19,7 +19,7 @@ import { loadLevels } from '../quality/load.js';
 import { limitsOf } from '../quality/matrix.js';
 import { paceOf } from '../quality/pace.js';
 import { lossRatio, QUEUE_MS, sumTallies } from '../quality/reception.js';
-import { NEVER, type HealthContext, type HealthContextWithoutActions } from '../state.js';
+import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { isDormant } from './contact.js';
 import { recordTargetRoundTrip } from './target-latency.js';
 import type { TargetPath } from './target-path.js';

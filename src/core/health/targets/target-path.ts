@@ -1,7 +1,7 @@
 /** Pairs a NIC with one of its ping targets. */
-import type { Ms, NicObservation } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import type { NicState } from '../interfaces/nic-state.js';
-import { NEVER } from '../state.js';
 import type { PingTargetTracker } from './target-state.js';
 
 export function newPingTargetTracker(now: Ms): PingTargetTracker {

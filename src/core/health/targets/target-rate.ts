@@ -3,9 +3,8 @@
  * with ARP inspection shut a port at about 15 packets a second, whether or not they are broadcasts, so the limits do not
  * depend on `poll`.
  */
-import type { Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
-import { NEVER } from '../state.js';
 import type { RequestPace } from './target-state.js';
 
 /** The interval between two requests at each pace. */

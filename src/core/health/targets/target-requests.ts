@@ -7,7 +7,8 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { fullPollIntervalMs, pollGraceMs } from '../poller/window.js';
 import { isUnderTest } from '../quality/witness.js';
-import { NEVER, nicsWithCarrier, type HealthContext } from '../state.js';
+import { NEVER } from '../../base/time.js';
+import { nicsWithCarrier, type HealthContext } from '../state.js';
 import {
   capMissCount,
   countMiss,

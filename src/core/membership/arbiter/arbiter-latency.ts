@@ -5,7 +5,7 @@
  *   last append ──── 400 ms of silence ────▶ one write: vote and first acknowledgment ────▶ elected      old lease ends
  *   0                                        400                                            700          948
  */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { policyForSkippingArbiterWrite } from './arbiter-yield.js';
 import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';

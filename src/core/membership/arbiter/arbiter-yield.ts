@@ -12,7 +12,7 @@ import type { Cluster, Package } from '../../../config/cluster.js';
 import type { ClientReachability } from '../../health/health.js';
 import type { HealthPort } from '../../health/membership-port.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { replyTimeoutMs, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
 import { minElectionTimeoutMs } from '../elections/timeouts.js';

@@ -3,7 +3,8 @@
  * behalf. Only one request is awaited at a time. An unanswered request counts for nothing, and the key is then read
  * again.
  */
-import type { Input, Ms } from '../../input.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { advanceCommit } from '../replication/commit.js';
 import {
@@ -37,8 +38,6 @@ import { isQuorum, isVoter } from '../voters/quorum.js';
 import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
 import {
   randomHexWords,
-  FAR_FUTURE,
-  NEVER,
   replyTimeoutMs,
   selfVoter,
   clusterStateVersionInRecord,

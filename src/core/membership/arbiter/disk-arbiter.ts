@@ -26,8 +26,8 @@ import type {
 } from './arbiter-record.js';
 import { isRecordOnDisk } from '../replication/durable.js';
 import { isVoter } from '../voters/quorum.js';
+import { NEVER } from '../../base/time.js';
 import {
-  NEVER,
   selfVoter,
   clusterStateVersionInRecord,
   voterKey,

@@ -5,7 +5,8 @@
  * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
  * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
  */
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
 import { nodesForcedWithoutThisNode } from './histories.js';
 import { renewAndGetLeaseEnd } from '../leases/lease.js';

@@ -17,8 +17,8 @@ import { isRecordOnDisk } from '../replication/durable.js';
 import { becomeFollower, majorityLeaseEnd } from './role.js';
 import { isQuorum } from '../voters/quorum.js';
 import { inlineOrChunkClusterState } from '../replication/outbox.js';
+import { NEVER } from '../../base/time.js';
 import {
-  NEVER,
   otherNodeNames,
   packageNames,
   selfVoter,

@@ -3,7 +3,7 @@
  * share one (rule E13).
  */
 import { firstTermOfNewRange } from '../../configured/term-ranges.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { isDeepEqual } from '../../base/equality.js';
 import { compareVersions, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';

@@ -4,13 +4,13 @@
  */
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Cluster, Package } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import { FAR_FUTURE, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { FenceWait } from '../../reporting/reason.js';
 import type { Placement } from '../replication/cluster-state.js';
 import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 import { safeWaitForLeaseExpiryMs } from '../leases/lease-duration.js';
-import { FAR_FUTURE, type MembershipPeer, type MembershipState } from '../state.js';
+import type { MembershipPeer, MembershipState } from '../state.js';
 
 /**
  * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the

@@ -4,7 +4,8 @@
  */
 import type { RunAgentOptions } from '../../action.js';
 import type { Cluster, FenceAgent } from '../../../config/cluster.js';
-import type { FenceAgentMetadata, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { FenceAgentMetadata } from '../../input.js';
 import { secretValues, secretsInArgument, secretsInCommand } from '../../configured/secret.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';

@@ -6,7 +6,8 @@ import { backOffDelayMs } from '../../base/back-off.js';
 import type { Action } from '../../action.js';
 import type { FenceAgent } from '../../../config/cluster.js';
 import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../reporting/journal.js';
-import type { AgentOutcome, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { AgentOutcome } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';
 import {

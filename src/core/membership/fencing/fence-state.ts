@@ -1,5 +1,6 @@
 /** The coordinator's record of fencing or unfencing one node with fence agents. */
-import type { FenceAgentMetadata, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { FenceAgentMetadata } from '../../input.js';
 import type { StateVersion } from '../replication/cluster-state.js';
 
 export interface FenceOperation {

@@ -6,7 +6,7 @@
  *               └─back-off──┘
  */
 import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { ClusterState, FenceRecord } from '../replication/cluster-state.js';
 import type { MembershipStatus } from '../../status.js';

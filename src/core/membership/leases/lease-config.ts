@@ -10,7 +10,7 @@
  * and the reconfig stage).
  */
 import type { Timing } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import {
   compareRevisions,
   revisionNumber,

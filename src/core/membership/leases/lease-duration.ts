@@ -3,7 +3,7 @@
  * dependencies, because the configuration's timing rules use it too.
  */
 import { MAX_CLOCK_RATE_ERROR } from '../../wire/clock.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 
 interface Bounds {
   nodeTimeoutMs: Ms;

@@ -9,9 +9,9 @@ import type { HealthPort } from '../../health/membership-port.js';
 import type { AcceptedHeartbeat } from '../../environment.js';
 import { mayActAsCoordinator } from '../replication/durable.js';
 import { localHealthFlags } from './node-fitness.js';
+import { NEVER } from '../../base/time.js';
 import {
   countDroppedInput,
-  NEVER,
   otherNodeNames,
   packageNames,
   clusterStateVersionInRecord,

@@ -4,12 +4,12 @@
  * only what rules D1 and D2 allow.
  */
 import { assert } from '../../base/assert.js';
-import type { Input, Ms } from '../../input.js';
+import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { parseClusterState, parseStateVersion, parseVoter } from './cluster-state.js';
 import {
   generateStorageId,
-  FAR_FUTURE,
   selfVoter,
   type DurableRecord,
   type MembershipState,

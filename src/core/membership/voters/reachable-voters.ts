@@ -3,7 +3,8 @@ import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
 import { isQuorum } from './quorum.js';
-import { NEVER, type MembershipContextWithoutActions, type MembershipState, type VoterKey } from '../state.js';
+import { NEVER } from '../../base/time.js';
+import type { MembershipContextWithoutActions, MembershipState, VoterKey } from '../state.js';
 
 /** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
 export function reachesMajority(

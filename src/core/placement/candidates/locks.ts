@@ -2,7 +2,7 @@
  * Identifies the lock on a package or node. Locks are stored in the cluster state, where the coordinator counts their
  * remaining time down, so that no clocks need to be compared.
  */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import {
   formatStateVersion,
   type OperatorLock,

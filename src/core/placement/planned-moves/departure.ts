@@ -3,7 +3,7 @@
  * makes sense.
  */
 import { logEvent } from '../../reporting/journal.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import * as membership from '../../membership/membership.js';
 import { chooseBestNode } from '../candidates/choice.js';
 import { buildClusterSnapshot } from '../snapshot.js';

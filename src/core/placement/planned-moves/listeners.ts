@@ -8,8 +8,8 @@
 import { PART_KIND } from '../../wire/part.js';
 import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../../wire/move-warning.js';
 import { sendToPeer } from '../../health/health.js';
-import { NEVER } from '../../health/state.js';
-import type { Input, Ms } from '../../input.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import {
   countDroppedInput,
   type PlacementStageContext,

@@ -1,7 +1,7 @@
 /** Holds the answer to an operator's move until clients are served on the new node, or the package has moved back. */
 import type { Package } from '../../../config/cluster.js';
 import { causeTraits } from '../../reporting/placement-causes.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { findPackage } from '../../base/lookup.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import { placementReasons } from '../../membership/membership.js';

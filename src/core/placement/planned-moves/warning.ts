@@ -7,7 +7,7 @@
  */
 import type { Package } from '../../../config/cluster.js';
 import type { MoveWarningMessage } from '../../wire/move-warning.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
 import { PLANNED_MOVE_KINDS, type MoveOrder } from '../../request.js';
 import { packageNetsDownOrUnknown } from '../candidates/eligibility.js';

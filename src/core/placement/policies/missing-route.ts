@@ -2,7 +2,7 @@
  * Moves a routed package away from a node that has no route to its clients. baton does not restore the route, which
  * belongs to the host's network configuration.
  */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { NamedMissingRoute } from '../../membership/peers/node-view.js';
 import type { Reason } from '../../reporting/reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';

@@ -4,7 +4,7 @@
  * raised, and the address is defended so rarely that two defenders cannot answer each other forever (RFC 5227 section
  * 2.4(c)).
  */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import { type AddressClaim, isOwnMac } from './claim.js';

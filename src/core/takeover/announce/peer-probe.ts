@@ -6,7 +6,7 @@ import { arpProbe } from '../../wire/arp.js';
 import { neighborProbeFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeProbeResult, type AddressProbeRequest } from '../../wire/address-probe.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { type AddressClaim, ownMacs } from './claim.js';
 import type { TakeoverContext } from '../context.js';
 import { findFloatingAddress } from '../floating/floating-address.js';

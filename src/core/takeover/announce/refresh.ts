@@ -3,8 +3,7 @@
  * it or stays wrong for long, and at once when a reachability probe fails.
  */
 import { isRoutedNet } from '../../configured/routed.js';
-import type { Ms } from '../../input.js';
-import { NEVER } from '../../health/state.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { ReachabilityState } from '../../reachability/state.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import type { TakeoverContext } from '../context.js';

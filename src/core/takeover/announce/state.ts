@@ -1,6 +1,6 @@
 /** Defines the state of address announcements, verification probes and address conflicts, as plain data. */
 import type { Cause } from '../../reporting/cause.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 
 /** A burst of announcements for one address. */
 export interface AnnouncementBurst {

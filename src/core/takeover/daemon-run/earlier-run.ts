@@ -2,7 +2,8 @@
  * The saved state of one network. This file parses what an earlier daemon left in `switch.json` and `ledger.json`.
  * Anyone may have modified these files, so a file that is not completely valid is treated as missing.
  */
-import type { Address, Ms, Neighbour, Route } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Address, Neighbour, Route } from '../../input.js';
 import type { OwnedResources } from '../host/owned-resources.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 import {

@@ -1,6 +1,6 @@
 /** Defines how long an orderly stop of the daemon may take. */
 import type { Cluster } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
 import { totalMoveDelayFromDrainsMs } from '../../placement/planned-moves/relayed-move.js';
 

@@ -10,7 +10,7 @@
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { handoverTimeoutMs, stopTimeoutMs } from './stop-limits.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

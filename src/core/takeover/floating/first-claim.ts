@@ -12,7 +12,8 @@
 import type { DecisionInputs } from '../../base/equality.js';
 import { findPackage } from '../../base/lookup.js';
 import { ARP_FRAMES_PER_START, countIpv4VirtualIps, fitsArpInspection } from '../../configured/arp-inspection.js';
-import type { Address, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Address } from '../../input.js';
 import type { OperatorRequest } from '../../request.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';

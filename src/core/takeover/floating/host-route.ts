@@ -9,7 +9,8 @@
  * same lifetime. The kernel never uses the route, because the address is local.
  */
 import type { KernelNetworkChange } from '../../action.js';
-import type { Address, Ms, Route } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Address, Route } from '../../input.js';
 import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../configured/routed.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';

@@ -2,7 +2,7 @@
  * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the virtual
  * IPs. While that stays the same, no new evaluation is needed.
  */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { PermissionToServePackages } from '../context.js';

@@ -7,7 +7,8 @@
 import { isRoutedNet } from '../../configured/routed.js';
 import type { IpPrefix } from '../../../config/cluster.js';
 import { samePrefix, isLinkLocal } from '../../wire/ip.js';
-import type { Ms, Route } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import type { TakeoverState } from '../state.js';

@@ -3,7 +3,8 @@
  * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
 import type { Cause } from '../../reporting/cause.js';
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';

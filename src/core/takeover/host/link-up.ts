@@ -5,7 +5,8 @@
  * but not across a stop or a reboot.
  */
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { onlyMonitors } from './involvement.js';

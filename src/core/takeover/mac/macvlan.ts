@@ -13,7 +13,8 @@
 import type { KernelNetworkChange } from '../../action.js';
 import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';

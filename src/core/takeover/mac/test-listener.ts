@@ -9,7 +9,7 @@ import { readMac } from '../../wire/mac.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
 import { encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingMacs } from '../floating/floating-address.js';
 import { findNetConfig, netsOfNic } from '../host/own-nets.js';

@@ -3,7 +3,7 @@
  * themselves.
  */
 import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { runProgramCommand } from './commands.js';

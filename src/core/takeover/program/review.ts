@@ -3,7 +3,7 @@
  * (rule R6).
  */
 import { isHeld, nextHold } from '../../base/avoidance.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
 import type { LocalPackageState } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';

@@ -1,6 +1,6 @@
 /** Builds the status of this node's programs for `baton status` and `baton why`. */
 import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';

@@ -7,7 +7,7 @@
  *                                              unclean
  */
 import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { BLANK_VERSION, compareVersions, isAfterForce } from '../../membership/replication/cluster-state.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import { programsInStartOrder } from '../../placement/programs.js';

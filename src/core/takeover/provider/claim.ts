@@ -7,7 +7,7 @@
  *     └──still elsewhere──┘◀───────taken away──────┘
  */
 import type { Cause } from '../../reporting/cause.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
 import type { ProviderAnswer } from '../../io/provider-command.js';

@@ -3,7 +3,8 @@
  * states and never changes them, so the provider's API never causes a failover.
  */
 import type { HealthState } from '../../health/state.js';
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { parseProviderAnswer } from '../../io/provider-command.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';

@@ -4,7 +4,8 @@
  */
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../io/provider-command.js';
 import { FAILURES_UNTIL_ALARM, RETRY_AFTER_MAX_MS, retryDelayMs } from './claim.js';

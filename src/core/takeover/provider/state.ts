@@ -2,7 +2,7 @@
 import type { Cluster } from '../../../config/cluster.js';
 import type { ProviderAddress } from '../../../config/model/provider-address.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import type { ProviderCommand } from '../../io/provider-command.js';
 
 export interface ProviderState {

@@ -1,5 +1,5 @@
 /** Builds the part of a package's status that is about its provider addresses. */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { findPackage } from '../../base/lookup.js';
 import type { MembershipState } from '../../membership/state.js';
 import type { PackageStatus, ProviderAddressStatus, ProviderStatus } from '../../status.js';

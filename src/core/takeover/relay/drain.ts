@@ -1,5 +1,6 @@
 /** Counts and resets the connections of a drain through the driver, runs the `onDrain` command and reports progress. */
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { lastOutputLineAsErrorSuffix } from '../../reporting/journal.js';
 import { findPackage } from '../../base/lookup.js';
 import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';

@@ -2,7 +2,8 @@
  * The entry point for relayed moves, which the virtual IPs' evaluation calls. `state.relays` exists only while
  * this node has something to do with such a move.
  */
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { compareVersions } from '../../membership/replication/cluster-state.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';
 import type { GateRelay } from '../../io/relay.js';

@@ -1,5 +1,5 @@
 /** Sends this node's progress in relayed moves to the other nodes, and records theirs. */
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { packageIndex } from '../../base/lookup.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';

@@ -11,7 +11,7 @@
  */
 import type { Cause } from '../../reporting/cause.js';
 import { compareVersions } from '../../membership/replication/cluster-state.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { findPackage } from '../../base/lookup.js';
 import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
 import { placementReasons } from '../../membership/replication/reasons.js';

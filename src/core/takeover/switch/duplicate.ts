@@ -4,7 +4,8 @@
  * detection once a minute and whenever the address moves.
  */
 import type { NodeNet } from '../../../config/cluster.js';
-import type { Ms, NicObservation } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasFailedDad, IFA_F_TENTATIVE } from '../nic-config/identity.js';

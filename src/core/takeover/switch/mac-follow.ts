@@ -18,7 +18,7 @@ import type { KernelNetworkChange } from '../../action.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import { derivePlaceholderMac } from '../../wire/mac.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { beginMacTest, endMacTest, hasMacReachabilityTest, macTestResult } from '../mac/mac-test.js';

@@ -9,7 +9,8 @@
 import { nextHold } from '../../base/avoidance.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import type { Ms, NicObservation, KernelStepFailure } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { isFromRouterAdvertisement, isCopiedRaRoute } from '../nic-config/advertised-routes.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';

@@ -2,7 +2,7 @@
 import type { Cause } from '../../reporting/cause.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
 import { isClusterRequest } from '../../io/request-fields.js';
 import type { OperatorAnswer, OperatorRequest, RefusalCode } from '../../request.js';
 import { logEvent } from '../alarms.js';

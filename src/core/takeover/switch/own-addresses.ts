@@ -5,7 +5,8 @@
 import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
-import type { Address, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Address } from '../../input.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isOwnMac, parseAddressClaim } from '../announce/claim.js';

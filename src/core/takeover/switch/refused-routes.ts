@@ -5,7 +5,8 @@
  */
 import type { KernelNetworkChange } from '../../action.js';
 import type { NodeNet } from '../../../config/cluster.js';
-import type { Ms, KernelStepFailure } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { routeForNic } from '../nic-config/advertised-routes.js';
 import { backOffDelayMs } from '../../base/back-off.js';

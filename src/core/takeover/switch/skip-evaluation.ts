@@ -2,7 +2,8 @@
 import { failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
 import type { NodeNet } from '../../../config/cluster.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
-import type { Input, Ms } from '../../input.js';
+import type { Ms } from '../../base/time.js';
+import type { Input } from '../../input.js';
 import { isLinkProbeFrame } from '../../wire/link-probe.js';
 import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';

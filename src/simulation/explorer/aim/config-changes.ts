@@ -3,7 +3,7 @@
  * which the node may keep serving for a grace period.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
 import { COORDINATOR_PLACEHOLDER, PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';

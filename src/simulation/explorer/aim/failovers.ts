@@ -4,7 +4,7 @@
  * `movesWindow`.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { leaderChangeFaults } from '../check-faults.js';
 import { chance, pick, shuffled, randomDuration } from '../sampling.js';

@@ -3,7 +3,7 @@
  * chooses every detail.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Injection } from '../injection.js';
 import type { InjectionSchedule } from '../schedule.js';

@@ -3,7 +3,7 @@
  * faults that must not be blamed on any interface (rules S26 and L13).
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, pickWeighted } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';

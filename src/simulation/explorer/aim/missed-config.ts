@@ -3,7 +3,7 @@
  * the whole change.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';

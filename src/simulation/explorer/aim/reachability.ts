@@ -3,7 +3,7 @@
  * throughout, and most faults outlast the 10 s of rule L12.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';

@@ -4,7 +4,7 @@
  * are caused by a health check, and some are reversed or ended by an operator before the disturbance.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import type { OperatorRequest } from '../../../core/request.js';
 import { ANY_RUNNING_NODE, COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';

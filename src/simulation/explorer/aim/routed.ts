@@ -3,7 +3,7 @@
  * moves. Each node has its own subnet and switch, and the arbiter is in another subnet.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { applicableFaultKinds, pickNode, PACKAGE_OWNER_PLACEHOLDER, type FaultKind } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { generateChecks } from '../packages.js';

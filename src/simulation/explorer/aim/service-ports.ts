@@ -3,7 +3,7 @@
  * the health checks working (rule L12), and changes that disturb the probes, but not the service (rules S10 and S24).
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';

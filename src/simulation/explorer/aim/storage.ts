@@ -3,7 +3,7 @@
  * none.
  */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, randomDuration, pickWeighted } from '../sampling.js';
 import { generateChecks } from '../packages.js';

@@ -1,5 +1,5 @@
 /** Compares the audit of a configuration with that of an earlier one, fault by fault. */
-import type { Ms } from '../../../core/input.js';
+import type { Ms } from '../../../core/base/time.js';
 import { withoutZone } from '../../../core/wire/ip.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
 import { holdersIn, type CompleteAudit } from '../audit.js';

@@ -11,7 +11,7 @@ import {
 } from '../../../../src/core/health/heartbeats/clock-rate.js';
 import type { HealthState, HealthContext } from '../../../../src/core/health/state.js';
 import type { PeerState } from '../../../../src/core/health/heartbeats/peer-state.js';
-import type { Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import { ENGLISH } from '../../../../src/render/wording/english.js';
 
 interface NetworkConditions {

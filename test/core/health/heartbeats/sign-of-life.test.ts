@@ -3,7 +3,7 @@
  * intervals are 200 ms.
  */
 import { describe, expect, test } from 'vitest';
-import type { Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
 import { isAliveWithoutHeartbeats } from '../../../../src/core/health/health.js';
 import { updateBlockedHeartbeatAlarm } from '../../../../src/core/health/heartbeats/sign-of-life.js';

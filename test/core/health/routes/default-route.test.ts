@@ -6,7 +6,8 @@ import {
   isDefaultRouteLossReported,
   updateDefaultRouteAlarms,
 } from '../../../../src/core/health/routes/default-route.js';
-import { type Ms, type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
+import { type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
 
 /** Creates a node with IPv4 and IPv6 default routes through eth0, which are checked every second. */

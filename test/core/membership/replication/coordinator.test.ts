@@ -5,7 +5,8 @@ import type { StateVersion } from '../../../../src/core/membership/replication/c
 import * as member from '../../../../src/core/membership/membership.js';
 import { isQuorum, quorumTime } from '../../../../src/core/membership/voters/quorum.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
-import { NEVER, voterKey } from '../../../../src/core/membership/state.js';
+import { NEVER } from '../../../../src/core/base/time.js';
+import { voterKey } from '../../../../src/core/membership/state.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion, voter } from '../bench.js';
 
 function propose(bench: MembershipBench, change: member.ClusterStateChange): StateVersion | null {

@@ -6,7 +6,8 @@
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Cluster, Package } from '../../../../src/config/cluster.js';
 import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
-import type { GateOutcome, Input, Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
+import type { GateOutcome, Input } from '../../../../src/core/input.js';
 import type { ClusterState, StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import { formatIp } from '../../../../src/core/wire/ip.js';
 import type { HeartbeatPart } from '../../../../src/core/wire/part.js';

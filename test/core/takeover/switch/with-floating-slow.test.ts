@@ -1,7 +1,7 @@
 /** Tests interface failovers that also move virtual IPs, with whole nodes on the simulator and all invariants. */
 import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
-import type { Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import type { ScenarioReport } from '../../../../src/simulation/report.js';
 import { runScenario } from '../../../../src/simulation/scenario-run.js';

@@ -12,7 +12,8 @@ import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
-import type { Address, Input, Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
+import type { Address, Input } from '../../../../src/core/input.js';
 
 const ADDRESS: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 };
 const OFFSET_MS = 5000;

@@ -7,7 +7,8 @@ import { SimulatedGateWorker } from '../../../../drivers/simulator/daemon/gate-w
 import { Host } from '../../../../drivers/simulator/host/host.js';
 import { NUD } from '../../../../drivers/simulator/kernel/neighbours.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
-import type { GateOutcome, Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
+import type { GateOutcome } from '../../../../src/core/input.js';
 import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 
 const VIP = '10.77.0.100';

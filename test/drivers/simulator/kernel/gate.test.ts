@@ -7,7 +7,8 @@ import { Host } from '../../../../drivers/simulator/host/host.js';
 import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import { AddressOwnerWatcher } from '../../../../drivers/simulator/watcher.js';
-import type { GateOutcome, Ms } from '../../../../src/core/input.js';
+import type { Ms } from '../../../../src/core/base/time.js';
+import type { GateOutcome } from '../../../../src/core/input.js';
 
 const FLOATING = '10.77.0.100';
 const FLOATING6 = 'fd77::100';
